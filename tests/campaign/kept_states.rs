@@ -257,7 +257,8 @@ fn an_edit_gets_the_world_of_the_tests_that_run_it() {
         format!(
             "contract A {{ bool isOn; uint paid;
                 constructor(uint key) {{ isOn = keccak256(abi.encode(key)) == {}; }}
-                function pay(uint8 amount) external {{ require(isOn); paid = amount; {assertion} }} }}",
+                function pay(uint8 amount) external {{ require(isOn); paid = amount; {assertion} }}
+                function at(uint index) external pure returns (uint) {{ return [1, 2][index]; }} }}",
             keccak256(U256::from(123_456_789).to_be_bytes::<32>())
         )
     };
@@ -281,5 +282,13 @@ fn an_edit_gets_the_world_of_the_tests_that_run_it() {
     assert!(!has_world(&editor));
     editor.save(&source("assert(paid != 77);"));
     assert!(has_world(&editor));
-    assert_eq!(editor.running.findings().len(), 1);
+    assert!(editor.running.campaign.findings().iter().any(|finding| finding.violation.oracle == "assertion"));
+
+    // The note on `at`, which every world finds, does not keep the world.
+    editor.save(&source(""));
+    for comment in ["// one", "// two"] {
+        editor.save(&(source("") + comment));
+        assert!(!has_world(&editor));
+        assert_eq!(editor.running.findings().len(), 1);
+    }
 }

@@ -56,15 +56,12 @@ impl<'a> Editor<'a> {
         Self { client, copy }
     }
 
-    /// How many tests have a verdict once a new server has used each of these CPU times.
+    /// How many tests have a verdict at each of these times after the start.
     pub(crate) fn test_verdicts(&mut self, times: &[Duration]) -> String {
         let started = Instant::now();
         let mut counts = Vec::new();
         for &time in times {
-            // An idle server uses no more time.
-            while own_time(self.client.id()) < time && started.elapsed() < 3 * time {
-                std::thread::sleep(POLL);
-            }
+            std::thread::sleep(time.saturating_sub(started.elapsed()));
             let answer = self.client.request("bellwether/tests", json!({}));
             let tests = answer["tests"].as_array().unwrap();
             let decided = tests.iter().filter(|test| test["state"] != "pending").count();

@@ -135,6 +135,13 @@ impl Session {
         }
     }
 
+    /// Deletes its confirmed findings, in the store too.
+    pub fn discard_findings(&self) {
+        for finding in self.take_findings() {
+            self.release_finding(&finding.id);
+        }
+    }
+
     pub(super) fn release_finding(&self, id: &str) {
         if let Some(part) = &self.part {
             part.archive.release_finding(&part.key, id);

@@ -213,6 +213,9 @@ impl Rebase<'_> {
             } else {
                 let postponed = self.take_postponed(&session);
                 self.report_fixed(session.replay_earlier(&postponed));
+                if session.findings().iter().all(|finding| self.is_dispensable(finding)) {
+                    session.discard_findings();
+                }
                 self.orphans.add(&session, self.build);
                 self.ended.insert(key, session);
             }

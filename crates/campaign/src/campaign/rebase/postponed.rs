@@ -69,7 +69,7 @@ impl Rebase<'_> {
     }
 
     /// Whether another finding was shown in its place. A test needs its own finding for its verdict.
-    fn is_duplicate(&self, finding: &Arc<Finding>) -> bool {
+    pub(super) fn is_duplicate(&self, finding: &Arc<Finding>) -> bool {
         finding.harness.kind() == HarnessKind::Contract && !self.shown.iter().any(|shown| Arc::ptr_eq(shown, finding))
     }
 

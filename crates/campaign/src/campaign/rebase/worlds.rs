@@ -3,8 +3,9 @@
 use super::{lineage::Contract, turn::Rebase};
 use crate::campaign::{planning::unused_script, recordings::Recordings, suite_choice};
 use bellwether_evm::code::Stage;
+use bellwether_finding::Finding;
 use bellwether_fuzzer::{
-    Event,
+    Event, Session,
     session::sessions::{Sessions, is_product},
 };
 use bellwether_source::compile::ContractId;
@@ -87,14 +88,27 @@ impl Rebase<'_> {
         let is_needed = |suite: &Harness| {
             let ((file, name), suite) = (self.build.qualified_name(id), suite.key());
             let key = Key { file: file.to_owned(), name: name.to_owned(), suite: Some((suite.file, suite.name)) };
-            self.orphans.awaits(&key)
-                || old.get(&key).is_some_and(|session| {
-                    let is_searching = self.campaign.keeps_states && session.is_searching_edit();
-                    is_searching || !session.findings().is_empty() || !session.findings.undecided().is_empty()
-                })
+            self.orphans.awaits(&key) || old.get(&key).is_some_and(|session| self.needs_world_of(session, id))
         };
         let chosen = suites.iter().map(Arc::as_ref).filter(|suite| best.contains(&suite.contract) || is_needed(suite));
         chosen.collect::<Vec<_>>().into_iter()
+    }
+
+    /// Whether a session has findings to replay, or still searches an edit of the current code.
+    fn needs_world_of(&self, session: &Session, id: ContractId) -> bool {
+        let is_searching =
+            session.keeps_states && session.is_searching_edit() && session.harness.runs_code_of(id, &self.programs);
+        is_searching
+            || !session.findings.undecided().is_empty()
+            || session.findings().iter().any(|finding| !self.is_dispensable(finding))
+    }
+
+    /// In an editor, a note that another world shows too keeps no world alive. Each edit might otherwise add one for good.
+    pub(super) fn is_dispensable(&self, finding: &Arc<Finding>) -> bool {
+        self.campaign.keeps_states
+            && finding.harness.suite().is_some()
+            && !finding.is_serious()
+            && self.is_duplicate(finding)
     }
 
     /// In an editor, the suite with the most tests of a contract's edit, if the `best` suites have none. Its `setUp()` may switch
