@@ -119,15 +119,14 @@ fn damaged_corpus_files_are_reported_and_skipped() {
         std::fs::write(file, &text[..text.len() * (number % 3) / 3]).unwrap();
         damaged.extend(file.ancestors().nth(2).map(Path::to_owned));
     }
-    let mut client = Client::open_folder(&project.root(), manual_options(&project));
+    let mut client = Client::open_folder(&project.root(), project.options());
     assert_eq!(client.diagnostics(&vault).len(), 1, "the finding is whole");
-    client.status("paused");
     client.wait_for_complaints(damaged.len());
     let said = std::mem::take(&mut client.complaints);
     let is_told =
         |said: &String| said.contains("damaged or not written by Bellwether, and left alone; the first: corpus");
     assert!(said.iter().all(is_told), "once for each contract: {said:?}");
-    client.shut_down();
+    client.shut_down_while_fuzzing();
 }
 
 /// A file in place of the folder makes it unwritable even for root.
