@@ -13,31 +13,59 @@ use bellwether_world::{
 };
 use std::{cmp::Reverse, collections::VecDeque};
 
+/// The basic blocks that a test gets at first. Most tests need fewer, and a longer one starts again after them. Heuristic.
+const FIRST_ATTEMPT: u64 = QUICK_BLOCKS / 32;
+
 pub(super) struct UnitTests {
-    /// The properties and table rows that were not run yet, the next one last.
-    unrun: Vec<(Priority, (CallId, usize))>,
-    /// The properties and table rows whose first run took too long.
+    /// The next one is last.
+    unrun: Vec<Attempt>,
+    /// The properties and table rows that took too long in each attempt.
     slow: VecDeque<(CallId, usize)>,
+}
+
+/// A run of a property or a table row, which is given up after `blocks`.
+struct Attempt {
+    property: (CallId, usize),
+    priority: Priority,
+    blocks: u64,
 }
 
 impl UnitTests {
     pub(super) fn of(session: &Session) -> Self {
-        let (calls, records) = (&session.harness.calls, session.call_records());
-        let properties = calls.rules().properties.iter().rev();
-        let unrun =
-            properties.filter(|property| !property.kind.is_drawn() && property.kind != PropertyKind::AfterInvariant);
-        let rows = |call: CallId| (0..calls.rows(call).map_or(1, <[_]>::len)).rev().map(move |row| (call, row));
-        let priority = |test: CallId, row: usize| match records.0.get(&test) {
-            // An earlier fuzzer of the session has run it.
-            Some(record) if record.calls > row as u64 => Priority::Search,
-            _ if session.harness.kind() != HarnessKind::Test => Priority::Search,
-            _ if session.relevance.affects(test) => Priority::UnitTests,
-            _ => Priority::OtherTests,
-        };
-        let mut unrun =
-            Vec::from_iter(unrun.flat_map(|it| rows(it.call)).map(|(test, row)| (priority(test, row), (test, row))));
-        unrun.sort_by_key(|(priority, _)| Reverse(*priority));
+        let calls = &session.harness.calls;
+        let mut unrun = Vec::new();
+        for property in calls.rules().properties.iter().rev() {
+            if property.kind.is_drawn() || property.kind == PropertyKind::AfterInvariant {
+                continue;
+            }
+            for row in (0..calls.rows(property.call).map_or(1, <[_]>::len)).rev() {
+                let priority = priority(session, property.call, row);
+                unrun.push(Attempt { property: (property.call, row), priority, blocks: FIRST_ATTEMPT });
+            }
+        }
+        unrun.sort_by_key(|attempt| Reverse(attempt.priority));
         Self { unrun, slow: VecDeque::new() }
+    }
+
+    fn postpone(&mut self, attempt: Attempt) {
+        if attempt.blocks == QUICK_BLOCKS {
+            self.slow.push_back(attempt.property);
+            return;
+        }
+        let last_of_priority = self.unrun.partition_point(|other| other.priority > attempt.priority);
+        self.unrun.insert(last_of_priority, Attempt { blocks: QUICK_BLOCKS, ..attempt });
+    }
+}
+
+fn priority(session: &Session, test: CallId, row: usize) -> Priority {
+    // An earlier fuzzer of the session may have run it.
+    let has_run = session.call_records().0.get(&test).is_some_and(|record| record.calls > row as u64);
+    if has_run || session.harness.kind() != HarnessKind::Test {
+        Priority::Search
+    } else if session.relevance.affects(test) {
+        Priority::UnitTests
+    } else {
+        Priority::OtherTests
     }
 }
 
@@ -52,7 +80,7 @@ impl Stage for UnitTests {
 
     fn priority(&self, _: &Context) -> Priority {
         let of_slow = if self.slow.is_empty() { Priority::Search } else { Priority::FuzzRuns };
-        self.unrun.last().map_or(of_slow, |(priority, _)| *priority)
+        self.unrun.last().map_or(of_slow, |attempt| attempt.priority)
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
@@ -63,12 +91,16 @@ impl Stage for UnitTests {
             self.slow.pop_front();
         }
         while !budget.is_spent()
-            && let Some((_, property)) = self.unrun.pop_if(|(its, _)| *its == priority)
+            && let Some(attempt) = self.unrun.pop_if(|attempt| attempt.priority == priority)
         {
-            if within(QUICK_BLOCKS, || cx.call_property(executor, &root, property, budget)).is_err() {
-                self.slow.push_back(property);
+            if within(attempt.blocks, || cx.call_property(executor, &root, attempt.property, budget)).is_err() {
+                self.postpone(attempt);
                 cx.recover(executor);
                 check();
+            }
+            // Verdicts are published between steps, so they do not wait for a long test.
+            if self.unrun.last().is_some_and(|next| next.blocks > FIRST_ATTEMPT) {
+                break;
             }
         }
     }
