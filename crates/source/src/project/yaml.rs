@@ -15,6 +15,10 @@ type Mistake = (usize, String);
 impl DocumentNode {
     /// Reads the first document of a YAML text. `yes`, `no`, `on` and `off` are booleans, as they are for Echidna.
     pub(crate) fn from_yaml(text: &str) -> Result<Self, Mistake> {
+        Self::from_strict_yaml(text).or_else(|mistake| Self::from_strict_yaml(&indent_brackets(text)).or(Err(mistake)))
+    }
+
+    fn from_strict_yaml(text: &str) -> Result<Self, Mistake> {
         let mut reader = Reader { parser: Parser::new_from_str(text), anchors: BTreeMap::new(), bytes: 0 };
         Ok(reader.node(0)?.unwrap_or(Self { line: None, value: Value::Nothing }))
     }
@@ -25,6 +29,33 @@ impl DocumentNode {
         // YAML lacks JSON's surrogate escapes.
         Ok(Self::from_yaml(&text.replace('\t', " ")).unwrap_or_else(|_| Self::from_json(&json)))
     }
+}
+
+/// Indents the lines within brackets. Echidna's parser, libyaml, accepts them in any column.
+fn indent_brackets(text: &str) -> String {
+    let mut indented = String::new();
+    let mut depth = 0_usize;
+    let mut indentation = 0;
+    for line in text.split_inclusive('\n') {
+        if depth == 0 {
+            indentation = (line.len() - line.trim_start_matches([' ', '-']).len() + 1).min(MAX_DEPTH);
+        } else {
+            indented += &" ".repeat(indentation);
+        }
+        indented += line;
+        let mut quote = None;
+        for character in line.chars() {
+            match (quote, character) {
+                (Some(open), _) if open == character => quote = None,
+                (None, '"' | '\'') => quote = Some(character),
+                (None, '#') => break,
+                (None, '[' | '{') => depth += 1,
+                (None, ']' | '}') => depth = depth.saturating_sub(1),
+                _ => {}
+            }
+        }
+    }
+    indented
 }
 
 struct Reader<'a> {
@@ -116,6 +147,15 @@ fn scalar(text: &str) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn lines_within_brackets_may_start_in_any_column() {
+        let node = DocumentNode::from_yaml("a: [ # [\n\"f(uint[\",\n  \"g()\"\n]\nb:\n  c: {\nd: 1\n}\ne: 2").unwrap();
+        assert_eq!(node.get("a").unwrap().items().len(), 2);
+        assert_eq!(node.at("b.c.d").unwrap().u64(), Some(1));
+        assert_eq!(node.get("e").unwrap().line, Some(9));
+        assert!(DocumentNode::from_yaml("a: [\n1,\nb: 2").is_err());
+    }
 
     #[test]
     fn aliases_are_expanded_within_a_budget() {
