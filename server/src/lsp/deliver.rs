@@ -64,6 +64,12 @@ async fn ask(request: Outgoing, client: Client, events: Sender<ServerEvent>) {
             }
             return;
         }
+        Outgoing::RefreshDiagnostics => {
+            if let Err(error) = client.workspace_diagnostic_refresh().await {
+                tracing::debug!("the client does not pull diagnostics again: {error}");
+            }
+            return;
+        }
         Outgoing::ApplyEdit(edit, document) => {
             let refused = match client.apply_edit(*edit).await {
                 Ok(answer) if answer.applied => match document {

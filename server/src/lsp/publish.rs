@@ -45,13 +45,18 @@ impl Publisher {
             return;
         }
         let by_file: Vec<ByFile<'_>> = projects.iter().map(ByFile::of).collect();
+        let mut has_changed = false;
         for path in files {
             let diagnostics = by_file.iter().flat_map(|by_file| context.of_file(by_file, &path)).collect();
             let Some(uri) = context.documents.uri(&path) else { continue };
             let version = context.documents.get(&path).map(|document| document.version);
             for params in self.published.update(&path, uri, version, diagnostics) {
                 outbox.send(Outgoing::Diagnostics(params));
+                has_changed = true;
             }
+        }
+        if has_changed && context.capabilities.pulls_diagnostics && context.capabilities.diagnostic_refresh {
+            outbox.send(Outgoing::RefreshDiagnostics);
         }
     }
 

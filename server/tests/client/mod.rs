@@ -438,6 +438,14 @@ impl Client {
         self.log.take().unwrap().join().unwrap()
     }
 
+    /// Waits until the server has sent a request with this method.
+    pub(crate) fn wait_for_request(&mut self, method: &str) {
+        let deadline = Instant::now() + PATIENCE;
+        while !self.asked.contains_key(method) {
+            self.receive(deadline, method);
+        }
+    }
+
     /// Waits until the server has logged this many errors and warnings.
     pub(crate) fn wait_for_complaints(&mut self, count: usize) {
         let deadline = Instant::now() + PATIENCE;

@@ -78,6 +78,7 @@ impl Offer {
             }
             "workspace/codeLens/refresh" => self.needs("/workspace/codeLens/refreshSupport", params),
             "workspace/inlayHint/refresh" => self.needs("/workspace/inlayHint/refreshSupport", params),
+            "workspace/diagnostic/refresh" => self.needs("/workspace/diagnostics/refreshSupport", params),
             "window/showDocument" => self.needs("/window/showDocument/support", params),
             "workspace/applyEdit" => {
                 self.needs("/workspace/applyEdit", params);

@@ -54,3 +54,18 @@ fn a_finding_stays_while_the_whole_text_is_replaced_and_goes_with_its_fix() {
     assert_eq!(pulled(&mut client, &file), [""; 0]);
     client.shut_down_while_fuzzing();
 }
+
+#[test]
+fn a_client_that_pulls_is_told_to_pull_again_for_a_finding() {
+    let project = Project::files(&[("foundry.toml", ""), ("src/Dial.sol", SOURCE)]);
+    let file = project.path("src/Dial.sol");
+    let capabilities =
+        json!({ "textDocument": { "diagnostic": {} }, "workspace": { "diagnostics": { "refreshSupport": true } } });
+    let mut client = Client::start();
+    client.initialize(capabilities, Some(&project.root()), project.options());
+    client.notify("initialized", json!({}));
+    client.open(&file);
+    client.wait_for_request("workspace/diagnostic/refresh");
+    assert_eq!(pulled(&mut client, &file), ["assertion"]);
+    client.shut_down_while_fuzzing();
+}

@@ -27,6 +27,8 @@ pub(crate) struct Capabilities {
     pub(crate) code_description: bool,
     /// Asks for diagnostics, and is no editor. An editor would show those that it pulls beside the published ones.
     pub(crate) pulls_diagnostics: bool,
+    /// Supports `workspace/diagnostic/refresh`.
+    pub(crate) diagnostic_refresh: bool,
     /// Renders Markdown in a hover.
     pub(crate) hover_markdown: bool,
     /// Supports code action literals, not only commands.
@@ -79,6 +81,9 @@ impl Capabilities {
             diagnostic_data: publish.and_then(|publish| publish.data_support).unwrap_or(false),
             code_description: publish.and_then(|publish| publish.code_description_support).unwrap_or(false),
             pulls_diagnostics: text_document.is_some_and(|text| text.diagnostic.is_some()) && action.is_none(),
+            diagnostic_refresh: workspace
+                .and_then(|workspace| workspace.diagnostics.as_ref()?.refresh_support)
+                .unwrap_or(false),
             hover_markdown: hover.is_some_and(|formats| formats.contains(&MarkupKind::Markdown)),
             code_action_literals: action.is_some_and(|action| action.code_action_literal_support.is_some()),
             disabled_actions: action.and_then(|action| action.disabled_support).unwrap_or(false),
@@ -237,6 +242,7 @@ mod tests {
             code_lens_refresh: true,
             inlay_hints: true,
             inlay_hint_refresh: true,
+            diagnostic_refresh: false,
             show_document: true,
             progress: true,
             questions: true,

@@ -35,6 +35,8 @@ pub(crate) enum Outgoing {
     RefreshLenses,
     /// Requests an inlay hint refresh.
     RefreshHints,
+    /// Asks the client to pull diagnostics again.
+    RefreshDiagnostics,
     /// Asks for settings.
     PullConfiguration,
     /// Asks the client to create the progress token with this number.
@@ -66,6 +68,7 @@ impl Outgoing {
             | (Self::Tests(_), Self::Tests(_))
             | (Self::PullConfiguration, Self::PullConfiguration)
             | (Self::RefreshLenses, Self::RefreshLenses)
+            | (Self::RefreshDiagnostics, Self::RefreshDiagnostics)
             | (Self::RefreshHints, Self::RefreshHints) => true,
             _ => false,
         }
