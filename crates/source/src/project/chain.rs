@@ -54,6 +54,8 @@ pub struct ChainConfig {
     /// `invariant.runs` and `invariant.depth`: the number and the length of forge's sequences.
     pub invariant_runs: u64,
     pub invariant_depth: u64,
+    /// Whether invariant runs send ether to payable functions.
+    pub invariant_runs_pay: bool,
     /// Whether a failed `vm.assert*` reverts. Otherwise it records the failure and the test continues.
     pub assertions_revert: bool,
     /// Implies that assertions do not revert.
@@ -102,6 +104,7 @@ impl ChainConfig {
         fuzz_runs_overrides: BTreeMap::new(),
         invariant_runs: 256,
         invariant_depth: 500,
+        invariant_runs_pay: false,
         assertions_revert: true,
         legacy_assertions: false,
         keeps_reverted_events: false,

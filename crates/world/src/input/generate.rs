@@ -123,7 +123,7 @@ impl Generator {
                 call,
                 arguments,
                 sender,
-                value: U256::ZERO,
+                value: if !is_property && self.calls.may_pay(function) { self.ether(rng) } else { U256::ZERO },
                 env: bare.filter(|_| !is_property).map_or_else(EnvStep::default, |most| invariant_delay(rng, most)),
                 at: None,
                 gas_limit: None,
@@ -295,6 +295,9 @@ impl Generator {
                 transaction.env = invariant_delay(rng, most);
                 return Field::Seconds;
             }
+            if self.calls.may_pay(function) && rng.random_ratio(1, 4) {
+                return self.mutate_value(rng, transaction);
+            }
             let from_sender = rng.random_range(0..8u32) == 0;
 
             let field = if from_sender { None } else { self.mutate_argument(rng, transaction) };
@@ -329,12 +332,12 @@ impl Generator {
         let allowed = match field {
             Field::Argument { .. } => true,
             _ if is_property => false,
-            Field::Value | Field::Seconds | Field::Blocks | Field::Prevrandao | Field::BaseFee | Field::Coinbase
+            Field::Seconds | Field::Blocks | Field::Prevrandao | Field::BaseFee | Field::Coinbase
                 if self.calls.rules().bare.is_some() =>
             {
                 word.is_zero()
             }
-            Field::Value => word.is_zero() || (function.is_payable() && word <= self.max_value),
+            Field::Value => word.is_zero() || (self.calls.may_pay(function) && word <= self.max_value),
             Field::Sender => self.senders.iter().any(|sender| U256::from_be_slice(sender.as_slice()) == word),
             Field::Seconds => word <= U256::from(MAX_SECONDS),
             Field::Blocks => word <= U256::from(MAX_BLOCKS),

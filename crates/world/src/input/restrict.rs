@@ -5,7 +5,7 @@
 use super::{
     calls::{CallId, CallTable, InstanceId},
     env::EnvStep,
-    interface::{FunctionKind, Interface},
+    interface::{Function, FunctionKind, Interface},
     leaves::addresses_mut,
     sequence::Sequence,
     setup::{Deployment, Setup, SetupStep},
@@ -48,7 +48,7 @@ impl CallTable {
         if let (FunctionKind::Fallback, [Value::Bytes(data)]) = (function.kind, &mut transaction.arguments[..]) {
             avoid_selectors(data, &self.instance(call.target).interface);
         }
-        let pays = rules.bare.is_none() && function.is_payable();
+        let pays = self.may_pay(function);
         transaction.value = if pays { transaction.value.min(tests.max_value.unwrap_or(U256::MAX)) } else { U256::ZERO };
         let (seconds, blocks) = rules.bare.map_or(rules.max_delay, |most| (Some(most.seconds), Some(most.blocks)));
         let env = &mut transaction.env;
@@ -64,6 +64,11 @@ impl CallTable {
             tests.has_handlers || matches!(&callback.action, CallbackAction::Call(inner) if is_forbidden(inner))
         });
         rules.allowed.as_ref().is_none_or(|allowed| allowed.contains(&call))
+    }
+
+    /// Whether the harness sends ether to a function, unless that is a property.
+    pub(super) fn may_pay(&self, function: &Function) -> bool {
+        function.is_payable() && (self.rules().bare.is_none() || self.test_rules().is_some_and(|tests| tests.pays))
     }
 
     /// Whether the harness allows a transaction as it is.

@@ -23,6 +23,8 @@ pub struct TestRules {
     pub omitted: BTreeMap<FunctionId, Omission>,
     /// If not empty, a sender is mostly drawn from the first `[0]` senders, sometimes from the first `[1]`, and so on.
     pub(crate) sender_tiers: Vec<usize>,
+    /// Whether the calls of a Foundry invariant run may send ether.
+    pub(crate) pays: bool,
     /// The most wei that a call sends.
     pub(crate) max_value: Option<U256>,
     /// Whether the functions are handlers, which clamp their arguments, and not production code.

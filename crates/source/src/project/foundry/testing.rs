@@ -22,6 +22,10 @@ pub(super) fn configure(project: &mut Project, toml: &FoundryToml) {
     if let Forge::Known { version, .. } = &forge {
         chain.forge_version = Some(version.clone());
     }
+    chain.invariant_runs_pay = match toml.get("invariant.payable_value_weight").and_then(DocumentNode::u64) {
+        Some(weight) => weight > 0,
+        None => chain.forge_version.as_ref().is_some_and(|pinned| *pinned >= version::PAYING),
+    };
     if toml.get("isolate").and_then(DocumentNode::boolean).is_none() {
         chain.isolate = chain.forge_version.as_ref().is_some_and(version::isolates);
         chain.isolate_source = Some(forge);

@@ -13,6 +13,8 @@ use std::{fs, path::Path};
 
 /// The first release that isolates by default.
 const ISOLATING: Version = Version::new(1, 8, 0);
+/// The first release whose invariant runs send ether by default.
+pub(super) const PAYING: Version = Version::new(1, 8, 0);
 /// The maximum number of workflow files to read.
 const MAX_WORKFLOWS: usize = 100;
 

@@ -130,8 +130,15 @@ pub(in crate::world) fn plan(
         !fails_in_setup && rules.properties.iter().any(|property| property.kind.holds_in_all_states());
     let calls = calls.with_rules(rules);
     let fixtures = Inputs { executor: &mut executor, state: &state, interface: &test.interface }.fixtures(&calls);
-    let calls =
-        calls.with_test_rules(TestRules { sender_tiers, fixtures, symbolic, uses_svm, fails_in_setup, ..inputs });
+    let calls = calls.with_test_rules(TestRules {
+        sender_tiers,
+        fixtures,
+        symbolic,
+        uses_svm,
+        fails_in_setup,
+        pays: chain.invariant_runs_pay,
+        ..inputs
+    });
     let implementations = super::proxied::implementations(&world, programs, &state);
     let mut world = World::of_tests_on(&chain, build, programs, &blueprints, config)?
         .with_accounts(accounts.into_iter())
