@@ -195,7 +195,7 @@ pub fn default_cache() -> PathBuf {
 
 /// The cache folder that a project's settings name, or else [`default_cache`].
 pub fn cache_folder(project: &Project) -> PathBuf {
-    project.config.cache.as_ref().map_or_else(default_cache, |cache| project.root.join(cache))
+    project.config.cache.as_ref().map_or_else(default_cache, |cache| project.original_root().join(cache))
 }
 
 /// The folder of a project in the cache: its name and a hash of its real path, so that all spellings of a root share it.

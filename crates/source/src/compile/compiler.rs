@@ -4,7 +4,7 @@ use super::{
     artifacts::Artifacts,
     assemble::{Assembler, CompiledProject},
     batch::{Batch, BatchOutcome, Failures},
-    build::Build,
+    build::{Build, Diagnostic},
     cache::{self, Cache, PACKAGES, cache_folder, project_folder},
     closures::FileId,
     compilation::{Compilation, Incremental, PendingFile, Unavailable, Uncached, and_others, units},
@@ -83,7 +83,7 @@ impl Compiler {
     /// A compiler for a project that is its own workspace, with the cache that its settings name.
     #[doc(hidden)]
     pub fn of_project(toolchain: &Toolchain, project: &Project, trusted: bool) -> Self {
-        Self::sharing(toolchain, &cache_folder(project), &project.root, &project.root, trusted)
+        Self::sharing(toolchain, &cache_folder(project), project.original_root(), project.original_root(), trusted)
     }
 
     /// A compiler for one of several projects that share a toolchain. `trusted` applies to `workspace`, which is the
@@ -137,6 +137,13 @@ impl Compiler {
         let is_used = |how: &CodeGeneration| build.notes.iter().any(|note| note.ends_with(how.describe()));
         let used = [CodeGeneration::ViaIr, CodeGeneration::Optimized].into_iter().find(is_used);
         Self { last_resort: used.unwrap_or(CodeGeneration::Configured), ..self }
+    }
+
+    /// Makes "stack too deep" an error, as it is in the project's own build.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_fallback(self) -> Self {
+        Self { last_resort: CodeGeneration::Configured, ..self }
     }
 
     /// Compiles what changed. An error becomes a diagnostic of the build, and the rest is still compiled.
@@ -263,7 +270,11 @@ impl Compiler {
             let name = graph.closures.name(**id);
             !is_wrapper(name) && !graph.optional.contains(name)
         });
-        diagnostics.extend(on_disk.flat_map(|(_, output)| output.file.warnings.iter().cloned()));
+        for (id, output) in on_disk {
+            // The cache entry may be from a snapshot in another folder.
+            let warnings = output.file.warnings.iter().cloned();
+            diagnostics.extend(warnings.map(|warning| Diagnostic { file: graph.file(*id).path.clone(), ..warning }));
+        }
         let note = |(what, files): (&String, &BTreeSet<FileId>)| {
             let first = files.first().map_or("", |id| graph.closures.name(*id));
             format!("{}: {what}", and_others(first, files.len()))
@@ -290,7 +301,7 @@ impl Compiler {
         let (cache, workspace, trusted) = (self.cache_folder.clone(), self.workspace.clone(), self.trusted);
         let compile = move |project: &Project, file: PathBuf, texts: &BTreeMap<PathBuf, Arc<str>>| {
             let toolchain = Toolchain::waiting(Timeouts::default());
-            Self::sharing(&toolchain, &cache, &project.root, &workspace, trusted).build_overlaid(
+            Self::sharing(&toolchain, &cache, project.original_root(), &workspace, trusted).build_overlaid(
                 project,
                 vec![file],
                 texts,

@@ -35,6 +35,8 @@ struct BuildDetails {
     used_artifacts: Mutex<BTreeMap<ContractId, BTreeSet<String>>>,
     /// The test contracts whose setup fails in a cheatcode.
     cheatcode_errors: Mutex<BTreeSet<ContractId>>,
+    /// Those of them that may work under forge, since the cheatcode or the state of a fork is not available here.
+    unsupported_setups: Mutex<BTreeSet<ContractId>>,
     provisional: OnceLock<BTreeSet<SourceId>>,
     derived: Derived,
 }
@@ -115,6 +117,19 @@ impl Build {
         }
     }
 
+    #[doc(hidden)]
+    pub fn record_unsupported_setup(&self, contract: ContractId) {
+        if let Some(details) = self.details() {
+            details.unsupported_setups.lock().insert(contract);
+        }
+    }
+
+    /// Whether a test contract's setup fails for a cheatcode or a fork that is not available here.
+    #[doc(hidden)]
+    pub fn has_unsupported_setup(&self, contract: ContractId) -> bool {
+        self.details().is_some_and(|details| details.unsupported_setups.lock().contains(&contract))
+    }
+
     /// The provisional files whose final code may deploy a test contract whose setup fails. The reason is not read.
     #[doc(hidden)]
     pub fn awaited_by_setup(&self, contract: ContractId, _why: &str) -> BTreeSet<String> {
@@ -175,6 +190,7 @@ impl Build {
                 slow_compilers,
                 used_artifacts: Mutex::default(),
                 cheatcode_errors: Mutex::default(),
+                unsupported_setups: Mutex::default(),
                 provisional: OnceLock::new(),
                 derived: Derived::default(),
             });

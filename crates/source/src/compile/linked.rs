@@ -89,11 +89,12 @@ pub(super) fn link_tests(
     (Arc::new(inlining), tests)
 }
 
-/// The files that a save does not wait for: tests, their handlers, and optional files. Plain mocks are not among them,
+/// The files that a save does not wait for: tests, their handlers, scripts and optional files. Plain mocks are not among them,
 /// since worlds deploy them.
 fn tests(graph: &Graph, inlining: &Inlining, units: &[PendingFile]) -> BTreeSet<FileId> {
     let is_test = |id: &FileId| {
         graph.file(*id).role == FileRole::Test && inlining.has_tests(*id)
+            || graph.file(*id).role == FileRole::Script
             || graph.optional.contains(graph.closures.name(*id))
     };
     let (tests, others): (Vec<_>, Vec<_>) = units.iter().map(|unit| unit.id).partition(is_test);

@@ -7,6 +7,7 @@ mod artifacts;
 mod assemble;
 mod batch;
 mod build;
+mod build_inputs;
 mod cache;
 mod cache_files;
 mod cache_merge;
@@ -76,6 +77,7 @@ pub use build::{
     Build, Bytecode, Contract, ContractId, Diagnostic, Jump, LeftOut, Link, Severity, Source, SourceElement, SourceId,
     SourceRange,
 };
+pub use build_inputs::BuildInputs;
 pub use cache::{cache_folder, default_cache, folder_of_spelling, hash, project_folder, tagged};
 pub use cache_files::{sweep, write_atomically};
 pub use compiler::Compiler;

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use super::{
     config::Config,
+    denied_warnings::DeniedWarnings,
     document::DocumentNode,
     environment::Environment,
     error::ProjectError,
@@ -40,6 +41,7 @@ pub(super) fn load(root: &Path, environment: &Environment) -> Result<Project, Pr
         profiles: compilation::profiles(&mut toml),
         skip: toml.items("skip").iter().filter_map(|glob| Pattern::glob(glob.text()?)).collect(),
         offline: toml.get("offline").and_then(DocumentNode::boolean).unwrap_or(false),
+        denied_warnings: DeniedWarnings::read(&toml, root),
         config,
         ..Project::empty(root)
     };

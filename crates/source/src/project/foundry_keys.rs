@@ -18,7 +18,8 @@ pub(super) const KEYS: KeyTable = KeyTable {
         Keys::honoured(
             "src test script out cache_path libs include_paths remappings auto_detect_remappings extends solc solc_version
             evm_version optimizer optimizer_runs optimizer_details via_ir additional_compiler_profiles compilation_restrictions
-            fuzz.seed bind_json.out rpc_endpoints",
+            fuzz.seed bind_json.out rpc_endpoints deny deny_warnings ignored_error_codes ignored_error_codes_from
+            ignored_warnings_from",
             Kind::Any,
         ),
         Keys::honoured(
@@ -40,7 +41,7 @@ pub(super) const KEYS: KeyTable = KeyTable {
             Kind::ListOf(&Kind::Checked("like `{ access = \"read\", path = \"data\" }`", |node| permission(node).is_some())),
         ),
         Keys::honoured("eth_rpc_url", Kind::Text),
-        Keys::honoured("fork_block_number fuzz.runs invariant.runs invariant.depth", Kind::U64),
+        Keys::honoured("fork_block_number fuzz.runs invariant.runs invariant.depth invariant.payable_value_weight", Kind::U64),
         Keys::honoured("sender block_coinbase", Kind::Address),
         Keys::honoured("initial_balance block_prevrandao", Kind::Uint),
         Keys::honoured(
@@ -64,13 +65,13 @@ pub(super) const KEYS: KeyTable = KeyTable {
         Keys::unsupported("fuzz.fail_on_revert", "true", "a fuzz test that reverts fails"),
         Keys::unsupported("invariant.call_override", "false", "handlers' external calls are not overridden"),
         Keys::unsupported("invariant.check_interval", "1", "invariants are checked after every call"),
-        Keys::unsupported("fuzz.payable_value_weight invariant.payable_value_weight", "0", "tests and handlers get no ether"),
+        Keys::unsupported("fuzz.payable_value_weight", "0", "fuzz tests get no ether"),
         Keys::unsupported("via_ssa_cfg", "false", "solc's usual code generator is used"),
         Keys::unsupported("vyper", "", "Vyper sources are not compiled"),
         Keys::irrelevant(
             "root tx_origin allow_paths auto_detect_solc cache force dynamic_test_linking sparse_mode ast build_info build_info_path
-            extra_output extra_output_files extra_args names sizes model_checker deny deny_warnings ignored_error_codes
-            ignored_error_codes_from ignored_warnings_from snapshots gas_snapshot_emit gas_reports gas_reports_ignore
+            extra_output extra_output_files extra_args names sizes model_checker
+            snapshots gas_snapshot_emit gas_reports gas_reports_ignore
             gas_reports_include_tests no_match_coverage test_failures_file threads show_progress verbosity live_logs labels
             prompt_timeout disable_block_gas_limit unchecked_cheatcode_artifacts bypass_prevrandao broadcast transaction_timeout
             script_execution_protection rpc_storage_caching no_storage_caching no_rpc_rate_limit

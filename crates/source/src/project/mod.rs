@@ -7,6 +7,7 @@ mod chain;
 mod choices;
 mod config;
 pub mod crytic;
+mod denied_warnings;
 mod document;
 mod effective;
 mod environment;
@@ -49,6 +50,7 @@ mod rules;
 mod sample_settings;
 mod settings;
 mod settings_reader;
+mod snapshots;
 mod solc;
 mod test_chain;
 mod test_config;
@@ -251,9 +253,13 @@ impl Project {
     /// The canonical folders that belong to the project: its root, its git work tree and hoisted `node_modules`.
     /// Folders named in its configuration are excluded, since it can name any folder.
     pub fn own_folders(&self) -> Vec<PathBuf> {
-        let modules = root::hoisted_node_modules(&self.root);
-        let folders = std::iter::once(self.root.as_path()).chain(root::work_tree(&self.root));
-        folders.chain(modules.iter().map(PathBuf::as_path)).filter_map(|folder| folder.canonicalize().ok()).collect()
+        let mut folders = Vec::new();
+        for root in self.originals.iter().chain([&self.root]) {
+            folders.push(root.clone());
+            folders.extend(root::work_tree(root).map(Path::to_owned));
+            folders.extend(root::hoisted_node_modules(root));
+        }
+        folders.iter().filter_map(|folder| folder.canonicalize().ok()).collect()
     }
 
     fn load_with_variables(
@@ -303,6 +309,8 @@ impl Project {
         project.read_config(settings);
         project.read_harness_configs();
         project.check_source_folders();
+        let permissions = project.host.iter().flat_map(|host| &host.permissions);
+        project.readable = permissions.filter(|(_, may_read)| *may_read).map(|(path, _)| path.clone()).collect();
         Ok(project)
     }
 

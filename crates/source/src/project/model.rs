@@ -4,6 +4,7 @@ use super::{
     boundary::Boundary,
     chain::{ChainConfig, HostAccess},
     config::Config,
+    denied_warnings::DeniedWarnings,
     environment::Environment,
     fork_settings::ForkConfig,
     profiles::CompilerProfiles,
@@ -134,6 +135,12 @@ pub struct Project {
     /// Whether compilers must not be downloaded.
     pub(crate) offline: bool,
     pub(crate) is_hardhat_2: bool,
+    /// The compiler's warnings that fail `forge build`, if any do.
+    pub(super) denied_warnings: Option<DeniedWarnings>,
+    /// The paths that tests may read once the workspace is trusted.
+    pub(super) readable: Vec<PathBuf>,
+    /// For a snapshot, the roots that it was made from. The first is in the work tree.
+    pub(super) originals: Vec<PathBuf>,
 }
 
 impl Project {
@@ -165,6 +172,9 @@ impl Project {
             skip: Vec::new(),
             offline: false,
             is_hardhat_2: false,
+            denied_warnings: None,
+            readable: Vec::new(),
+            originals: Vec::new(),
         }
     }
 }

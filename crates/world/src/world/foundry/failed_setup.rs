@@ -24,8 +24,11 @@ pub(super) fn plan(
 ) -> Result<Plan, WorldError> {
     if !executor.observation().failures.iter().any(|failure| is_production_assert(failure, build, programs)) {
         let outcome = &failure.outcome;
-        let is_of_cheatcode =
-            outcome.is_cheatcode_error() || outcome.is_void() || executor.observation().lacks_cheatcode();
+        let is_unsupported = outcome.is_void() || executor.observation().lacks_cheatcode();
+        if is_unsupported {
+            build.record_unsupported_setup(main);
+        }
+        let is_of_cheatcode = outcome.is_cheatcode_error() || is_unsupported;
         if is_of_cheatcode {
             build.record_cheatcode_error(main);
         }
