@@ -12,7 +12,12 @@ use bellwether_oracle::{
     witness::Checked,
 };
 use bellwether_source::{compile::Build, project::Config};
-use bellwether_world::{harness::Harness, world::Plans};
+use bellwether_syntax::tokens::{tokens, without_comments};
+use bellwether_world::{
+    harness::Harness,
+    input::{Adaptation, Sequence},
+    world::Plans,
+};
 use std::sync::Arc;
 
 impl Finding {
@@ -42,23 +47,56 @@ impl Finding {
             None => harness,
         };
         let compared = checks.findings(&harness, config, self.discovery);
-        compared.into_iter().find(|old| self.is_like(&old.violation, before)).or_else(|| {
-            // A function may have gained or lost a parameter since.
-            let adapted = || Some(harness.calls.conform(saved.adapted(&harness.calls).ok()?.sequence));
-            let sequence = saved.sequence(&harness.calls).ok().or_else(adapted)?;
-            let mut oracles = OracleSet::of(&harness, oracle::enabled(config));
-            let violations = last_violations(&harness, &mut harness.executor(), &mut oracles, &sequence);
-            let mut alike = violations.into_iter().filter(|violation| self.is_like(violation, before));
-            alike.find_map(|it| describe(&harness, &mut oracles, sequence.clone(), it, self.level, self.discovery).ok())
-        })
+        if let Some(old) = compared.into_iter().find(|old| self.is_same_or_renamed(&old.violation, before)) {
+            return Some(old);
+        }
+        // A function may have gained or lost a parameter since, or have another name.
+        let by_name =
+            saved.sequence(&harness.calls).ok().or_else(|| Some(saved.adapted(&harness.calls).ok()?.sequence));
+        let by_interface = Adaptation::between(&self.harness.calls, &harness.calls).sequence(&self.sequence);
+        let mut sequences = Vec::from_iter(by_name);
+        if by_interface.len() == self.sequence.len() && !sequences.contains(&by_interface) {
+            sequences.push(by_interface);
+        }
+        sequences.into_iter().find_map(|sequence| self.with_calls(&harness, &harness.calls.conform(sequence), config))
     }
 
-    /// Whether a violation in an earlier build has the same oracle, function and expression as this finding.
-    fn is_like(&self, old: &Violation, before: &Build) -> bool {
-        let [old_place, place] = [old.place.names(before), self.violation.place.names(&self.harness.build)];
-        let words = |expression: &str| String::from_iter(expression.split_whitespace());
-        old.oracle == self.violation.oracle
-            && old_place.function == place.function
-            && words(old_place.expression) == words(place.expression)
+    fn with_calls(&self, harness: &Arc<Harness>, sequence: &Sequence, config: &Config) -> Option<Finding> {
+        let mut oracles = OracleSet::of(harness, oracle::enabled(config));
+        let violations = last_violations(harness, &mut harness.executor(), &mut oracles, sequence);
+        let mut alike = violations.into_iter().filter(|old| self.is_same_or_rewritten(old, &harness.build));
+        alike.find_map(|old| describe(harness, &mut oracles, sequence.clone(), old, self.level, self.discovery).ok())
+    }
+
+    /// Whether a violation in an earlier build is at this finding's code, or at code that its function no longer has.
+    fn is_same_or_rewritten(&self, old: &Violation, before: &Build) -> bool {
+        if old.oracle != self.violation.oracle {
+            return false;
+        }
+        let build = &self.harness.build;
+        let old_place = old.place.names(before);
+        let place = self.violation.place.names(build);
+        let old_code = without_comments(old_place.expression);
+        if old_place.function == place.function && old_code == without_comments(place.expression) {
+            return true;
+        }
+        let same_file = build.sources.iter().find(|source| source.name == old_place.file);
+        let source = same_file.unwrap_or(build.source(self.violation.place.source));
+        // An annotation is a comment, outside of its function.
+        if self.witness.annotation.is_some() {
+            return !source.text.contains(old_place.expression);
+        }
+        let scope = if old_place.function.is_empty() { old_place.contract } else { old_place.function };
+        let mut scopes = source.ast.nodes.iter().filter(|node| node.name == scope);
+        !scopes.any(|node| without_comments(node.span.text(&source.text)).contains(&old_code))
+    }
+
+    /// The same for a finding without calls, whose code may differ only in its words.
+    fn is_same_or_renamed(&self, old: &Violation, before: &Build) -> bool {
+        let old_code = tokens(old.place.names(before).expression);
+        let code = tokens(self.violation.place.names(&self.harness.build).expression);
+        self.is_same_or_rewritten(old, before)
+            && old_code.len() == code.len()
+            && old_code.iter().zip(&code).all(|(old, new)| old.text == new.text || old.is_word() && new.is_word())
     }
 }
