@@ -16,4 +16,5 @@ pub use campaign::unused_suppressions::IdleIgnore;
 pub use pool::Pool;
 pub use pool::Usage;
 pub use pool::focus::Focus;
+pub use pool::round::Round;
 pub use pool::yield_to_others;

@@ -104,6 +104,12 @@ impl Change {
         self.kind == ChangeKind::AccessOpened && self.level <= Level::Warning
     }
 
+    /// Whether the example calls the function itself, and no test.
+    #[doc(hidden)]
+    pub fn is_direct(&self) -> bool {
+        !self.is_indirect
+    }
+
     /// The behaviour of both builds and the call sequence, as indented lines.
     pub fn details(&self) -> String {
         let [before, after] = [&self.before, &self.after].map(|lines| lines.join("\n          "));

@@ -89,6 +89,12 @@ impl EditReport {
         self.is_only_new
     }
 
+    /// Whether a compared call has run this line of the edit's file, and the edit changes it.
+    #[doc(hidden)]
+    pub fn has_reached(&self, line: u32) -> bool {
+        self.sequences > 0 && self.edit.lines.contains(&line) && !self.unreached.contains(&line)
+    }
+
     pub fn remedy(&self) -> Option<&'static str> {
         self.verdict.skip().map(|it| it.remedy).filter(|it| !it.is_empty())
     }

@@ -3,6 +3,7 @@
 mod baseline;
 mod behaviour;
 pub(super) mod branch_survey;
+mod check;
 mod missing_worlds;
 mod model;
 mod orphans;

@@ -6,7 +6,7 @@ use super::{
     foreground::{Foreground, ThreadPriority},
     lanes::{Grant, Lane, PerLane, Phase, Scheduler},
     membership::{MemberId, Membership},
-    task::{Spent, Task, Work},
+    task::{LEAST_WORK, Spent, Task, Work},
     waiting::Waiting,
 };
 use bellwether_fuzzer::{Session, work::cpu_time};
@@ -369,6 +369,7 @@ impl State {
         let Some(Member { waiting, spent: charged, .. }) = self.members.get_mut(&id) else { return };
         charged[lane as usize] += spent.charge;
         waiting.usage.add(lane, spent);
+        waiting.work_left_in_round = waiting.work_left_in_round.saturating_sub(spent.work.max(LEAST_WORK));
         waiting.refund(ticket.most - spent.transactions, spent.gas);
         waiting.advance_new_findings();
         if let Some(pace) = &mut waiting.pace {

@@ -11,6 +11,7 @@ mod membership;
 mod model;
 mod pace;
 pub(super) mod queue;
+pub(super) mod round;
 pub(super) mod task;
 pub(super) mod turns;
 mod usage;

@@ -6,6 +6,7 @@ use super::{
     focus::{Focus, Ranks},
     membership::{MemberId, Membership},
     pace::Pace,
+    round::Round,
     task::Task,
     turns::Turns,
     usage::Usage,
@@ -163,6 +164,21 @@ impl Queue {
                 waiting.pace = full_speed.map(Pace::new);
             }
         });
+    }
+
+    /// Starts a round. Returns whether it has anything to do.
+    pub(crate) fn start_round(&self, round: Round, work: u64) -> bool {
+        self.change(|waiting| {
+            waiting.round = Some(round);
+            waiting.work_left_in_round = work;
+            waiting.quiet = false;
+            !waiting.becomes_idle()
+        })
+    }
+
+    /// Waits for at most `limit` until no work is left. Returns false on timeout.
+    pub(crate) fn becomes_quiet_within(&self, limit: Duration) -> bool {
+        self.dispatcher.wait_while(limit, |state| state.waiting(self.membership.id).is_some_and(|it| !it.quiet))
     }
 
     /// Continues a search that has tapered off.

@@ -17,7 +17,7 @@ pub(super) const SLICE: u64 = 64;
 /// Gas in one slice, so that a contract with expensive calls does not keep the others waiting. Heuristic.
 const SLICE_GAS: u64 = 8_000_000;
 /// The least work that a slice is charged, since a task may return without running code. Heuristic.
-const LEAST_WORK: u64 = SECOND / 4_000;
+pub(super) const LEAST_WORK: u64 = SECOND / 4_000;
 /// The most work that a slice is charged. A longer one has yielded to other tasks meanwhile. Heuristic.
 const MOST_WORK: u64 = 2 * SECOND;
 /// Production code gets this many times the work of a mock. Heuristic.

@@ -6,6 +6,7 @@ use super::{
     focus::{Rank, Ranks},
     lanes::{Lane, PerLane},
     pace::Pace,
+    round::Round,
     task::{OVERTIME, SLICE, Task, Work},
     usage::Usage,
 };
@@ -43,6 +44,9 @@ pub(crate) struct Waiting {
     /// Whether the user waits for the behaviour diff alone.
     pub(super) only_compares: bool,
     pub(super) usage: Usage,
+    /// Set if the campaign runs in rounds.
+    pub(super) round: Option<Round>,
+    pub(super) work_left_in_round: u64,
 }
 
 impl Waiting {
@@ -140,9 +144,13 @@ impl Waiting {
     fn left(&self, lane: Lane, fits: impl Fn(&Task) -> bool) -> Option<Turn> {
         let (tasks, is_exhausted) = (&self.lanes[lane as usize], self.pace.as_ref().is_some_and(Pace::is_exhausted));
         match self.is_spent() {
-            false => tasks.first(|task| fits(task) && !(is_exhausted && task.searches())),
+            false => tasks.first(|task| fits(task) && self.is_in_round(task) && !(is_exhausted && task.searches())),
             true => tasks.first(|task| fits(task) && !task.fuzzes()).filter(|_| self.last_gas > 0),
         }
+    }
+
+    fn is_in_round(&self, task: &Task) -> bool {
+        self.round.as_ref().is_none_or(|round| round.admits(task, self.work_left_in_round))
     }
 
     /// Takes the task whose turn it is, with its limit of fuzzing transactions.

@@ -108,6 +108,7 @@ impl Context {
             }
             let runs = self.triage(violation, group, (state, transaction), executor);
             if is_stated(violation.oracle) {
+                self.records.record_failing_run(transaction.call, violation, || state.sequence_with(transaction));
                 self.frontier.keep_open(session, violation, executor.observation());
                 if session.findings.get(&violation).is_some() {
                     self.evaluations.close_broken(executor);

@@ -55,6 +55,8 @@ pub struct CallRecord {
     pub(crate) unsupported: Option<String>,
     /// The violated assertions and properties, each with its finding id, which is stable when lines move.
     pub(crate) violations: BTreeMap<Violation, String>,
+    /// For each of the user's checks that a call has failed, the first such sequence.
+    pub(crate) failing_runs: BTreeMap<Violation, Arc<Sequence>>,
     /// The blocks that its first violating calls entered.
     pub(crate) failing_blocks: BlockSet,
     /// For a test, the blocks that a sample of its passing runs entered and did not roll back.
@@ -197,6 +199,15 @@ impl CallRecords {
         });
     }
 
+    pub(crate) fn record_failing_run(
+        &mut self,
+        call: CallId,
+        violation: Violation,
+        sequence: impl FnOnce() -> Sequence,
+    ) {
+        self.0.entry(call).or_default().failing_runs.entry(violation).or_insert_with(|| Arc::new(sequence()));
+    }
+
     pub(crate) fn has_succeeded(&self, call: CallId) -> bool {
         self.0.get(&call).is_some_and(|record| record.succeeded > 0)
     }
@@ -223,6 +234,9 @@ impl CallRecords {
             record.fails_with_isolation |= other.fails_with_isolation;
             record.unvalidated.extend(other.unvalidated);
             record.violations.extend(other.violations);
+            for (violation, sequence) in other.failing_runs {
+                record.failing_runs.entry(violation).or_insert(sequence);
+            }
             record.failing_blocks.merge(&other.failing_blocks);
             record.entered_blocks.merge(&other.entered_blocks);
             record.passing_blocks.merge(&other.passing_blocks);

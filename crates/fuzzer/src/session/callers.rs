@@ -1,7 +1,7 @@
 //! [`Callers`] separates the coverage of the fuzzer's own calls from that of the project's tests.
 
 use super::model::Session;
-use bellwether_evm::evm::Executor;
+use bellwether_evm::{code::ProgramId, evm::Executor};
 use bellwether_search::corpus::Coverage;
 use bellwether_world::harness::HarnessKind;
 
@@ -31,6 +31,14 @@ impl Session {
         if self.harness.kind() == HarnessKind::Test {
             self.credit(executor);
         }
+    }
+
+    /// Whether a function with this selector has returned, in a setup or after it.
+    pub fn has_returned(&self, selector: [u8; 4], is_its_code: impl Fn(ProgramId) -> bool) -> bool {
+        let mut returned = self.shared.succeeded_functions.lock().clone();
+        let successes = self.shared.successes();
+        returned.extend(successes.own.selectors.iter().chain(&successes.in_set_up.selectors));
+        returned.into_iter().any(|(program, its)| its == selector && is_its_code(program))
     }
 
     /// Credits the executor's last call to the callers of this session.

@@ -1,5 +1,6 @@
 //! Confirms violations. A violation becomes a finding only if a replay from a clean world reproduces it.
 
+mod other_ways;
 mod proxy;
 pub(crate) mod relatives;
 pub(super) mod replay;

@@ -285,9 +285,8 @@ impl Results<'_> {
             return Some(session.given_up().map_or_else(|| Skip::pending(TOO_SHORT, ""), not_run));
         }
         if record.given_up == record.calls {
-            return Some(not_run(
-                "`vm.assume` rejected every input; use `bound`, or allow more `--executions` or `--seconds`",
-            ));
+            let why = "`vm.assume` rejected every input; use `bound`, or allow more `--executions` or `--seconds`";
+            return Some(not_run(why).of_kind(SkipKind::AllRejected));
         }
         if !record.violations.is_empty() {
             return Some(not_run("it failed, but a replay did not confirm the failure"));

@@ -29,7 +29,8 @@ pub struct Test {
     pub is_stale: bool,
     pub(super) definition: SourceRange,
     pub(super) suspects: Suspects,
-    pub(super) is_invariant: bool,
+    /// Whether it must hold after every sequence of calls.
+    pub is_invariant: bool,
     pub(super) checked: Arc<CheckedCode>,
     pub(super) failing: Option<Arc<Finding>>,
     pub(super) first_run: Option<(Arc<Harness>, Arc<Sequence>)>,

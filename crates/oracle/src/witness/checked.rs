@@ -50,6 +50,8 @@ pub enum SkipKind {
     Upgrade,
     /// Any other.
     Other,
+    /// `vm.assume` has rejected every input of a test.
+    AllRejected,
 }
 
 impl Skip {
