@@ -98,7 +98,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         None => bail!("the project does not compile: {}; fix that first", first_error(project, &build)),
     };
     report.not_compared.extend(baseline.other_files(project, &build, file.as_deref()));
-    baseline.missing.iter().for_each(|note| report.skip(Skip::new("package", note, "")));
+    baseline.missing(&build).iter().for_each(|note| report.skip(Skip::new("package", note, "")));
     for file in &build.failed {
         report.skip(Skip::new("file", format!("{file} does not compile"), "fix its errors"));
     }

@@ -13,11 +13,10 @@ mod target;
 mod wanted;
 
 pub(crate) use arguments::Arguments;
-pub(crate) use changed::changed_since;
+pub(crate) use changed::{changed_since, hunks};
 pub(crate) use prepared::rebase;
 
 use crate::{
-    baseline::OldFindings,
     exchange::{Account, Joined, Machine, SyncEvent},
     output, reported_findings,
     run_setup::on_interrupt,
@@ -35,7 +34,7 @@ use bellwether_source::{
     project::read_any_encoding,
 };
 use budget::Budget;
-use known::{Baseline, known};
+use known::{Baseline, known, old_findings};
 use prepared::{FuzzRun, Prepared};
 use std::{
     path::{Path, PathBuf},
@@ -70,7 +69,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let prepared = roots.iter().map(prepare).collect::<Result<Vec<_>>>()?;
     let mut prepared = target::choose(arguments, prepared)?;
     let since = |prepared: &Prepared, revision: &String| {
-        let old = OldFindings::since(revision, &prepared.project, &toolchain, arguments.trust);
+        let old = old_findings(revision, &prepared.project, &toolchain, arguments);
         old.with_context(|| format!("--new-since {revision}"))
     };
     let old = prepared

@@ -54,5 +54,5 @@ pub(crate) fn find(id: &Path, place: &Path, trusted: bool) -> Result<(PathBuf, P
 }
 
 fn folder(project: &Project) -> PathBuf {
-    project_folder(&cache_folder(project), &project.root).join("reported")
+    project_folder(&cache_folder(project), project.original_root()).join("reported")
 }

@@ -5,7 +5,7 @@ use crate::{search_arguments::SearchArguments, trust, user_file};
 use anyhow::{Context, Result};
 use bellwether_source::{
     compile::{Compiler, Timeouts, Toolchain},
-    project::{Config, Project},
+    project::Project,
 };
 use std::{
     path::Path,
@@ -26,26 +26,21 @@ impl RunSetup {
     /// Opens the project at `path`, lets `adapt` change it, and prints the warnings about its settings.
     pub(crate) fn open(path: &Path, search: &SearchArguments, adapt: impl FnOnce(Project) -> Project) -> Result<Self> {
         let toolchain = Toolchain::waiting(Timeouts::default());
-        Self::sharing(path, search, (&toolchain, &on_interrupt(&toolchain)?), adapt)
-    }
-
-    /// Like `open`, for one of the projects of a run.
-    pub(crate) fn sharing(
-        path: &Path,
-        search: &SearchArguments,
-        (toolchain, interrupted): (&Toolchain, &Arc<AtomicBool>),
-        adapt: impl FnOnce(Project) -> Project,
-    ) -> Result<Self> {
-        let mut project = adapt(trust::open(path, search.trust)?);
-        search.fork.configure(&mut project);
-        project.configure(Config { solc: search.solc.clone(), ..Config::default() });
-        trust::print_warnings(&project);
+        let interrupted = on_interrupt(&toolchain)?;
+        let project = adapt(search.open(path)?);
         user_file::remove_half_written(&project.tests);
-        Ok(Self { project, interrupted: interrupted.clone(), toolchain: toolchain.clone(), trusted: search.trust })
+        Ok(Self::of(project, search, &toolchain, &interrupted))
     }
 
-    pub(crate) fn toolchain(&self) -> &Toolchain {
-        &self.toolchain
+    /// The setup for one of the projects of a run. Prints the warnings about its settings.
+    pub(crate) fn of(
+        project: Project,
+        search: &SearchArguments,
+        toolchain: &Toolchain,
+        interrupted: &Arc<AtomicBool>,
+    ) -> Self {
+        trust::print_warnings(&project);
+        Self { project, interrupted: interrupted.clone(), toolchain: toolchain.clone(), trusted: search.trust }
     }
 
     pub(crate) fn compiler(&self) -> Compiler {

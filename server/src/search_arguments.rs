@@ -1,8 +1,11 @@
 //! The options that `check`, `diff`, `suggest` and `mutate` share.
 
-use crate::{fork_arguments::ForkArguments, seed::random_seed};
+use crate::{fork_arguments::ForkArguments, seed::random_seed, trust};
 use anyhow::{Result, bail};
-use bellwether_source::compile::Build;
+use bellwether_source::{
+    compile::Build,
+    project::{Config, Project},
+};
 use std::{path::Path, thread::available_parallelism};
 
 #[derive(Debug, clap::Args)]
@@ -27,6 +30,14 @@ pub(crate) struct SearchArguments {
 }
 
 impl SearchArguments {
+    /// Opens the project of a file or folder, with these options.
+    pub(crate) fn open(&self, path: &Path) -> Result<Project> {
+        let mut project = trust::open(path, self.trust)?;
+        self.fork.configure(&mut project);
+        project.configure(Config { solc: self.solc.clone(), ..Config::default() });
+        Ok(project)
+    }
+
     pub(crate) fn workers(&self) -> usize {
         self.workers.unwrap_or_else(|| available_parallelism().map_or(1, usize::from))
     }

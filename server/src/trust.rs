@@ -33,7 +33,7 @@ pub(crate) fn open(path: &Path, trusted: bool) -> Result<Project> {
 /// Warns about invalid or ignored settings, and about an unwritable cache.
 pub(crate) fn print_warnings(project: &Project) {
     project.warnings.iter().for_each(print_warning);
-    let cache = project_folder(&cache_folder(project), &project.root);
+    let cache = project_folder(&cache_folder(project), project.original_root());
     if let Err(error) = CorpusStore::check_folder(&cache) {
         output::note(&format!(
             "warning: the cache {} cannot be written ({error}), so the next run compiles everything again; make it writable",

@@ -1,14 +1,18 @@
 //! [`CheckOutput`] is the result of `bellwether check`: a report, the behaviour diff, and whether the edits have broken something.
 
-use super::{DiffOutput, Report, count::counted, path::path, text::Paint};
+use super::{ContractResult, DiffOutput, Problem, Report, count::counted, gaps::Unchecked, path::path, text::Paint};
 use bellwether_diff::{Change, DiffReport};
+use bellwether_source::{
+    compile::{Build, ContractId, Diagnostic, LeftOut},
+    project::Project,
+};
 use serde_json::{Value, json};
-use std::{collections::BTreeSet, fmt::Write, sync::Arc};
+use std::{collections::BTreeSet, fmt::Write, sync::Arc, time::Duration};
 
 /// The most changes in behaviour, and the most things that were not checked, that are listed without `-v`.
 const MAX_LISTED: usize = 5;
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct CheckOutput {
     pub report: Report,
     /// The revision that the working tree is compared with; `None` if everything is checked.
@@ -21,11 +25,24 @@ pub struct CheckOutput {
     broken: Vec<String>,
     /// The diff of each project.
     diffs: Vec<(String, DiffReport)>,
+    /// The changes after which a function always reverts.
+    dead_functions: Vec<Arc<Change>>,
+    /// The contracts and tests that can no longer be set up, each with the reason.
+    broken_setups: Vec<ContractResult>,
 }
 
 impl CheckOutput {
     pub fn new(report: Report) -> Self {
-        Self { report, base: None, has_edits: false, is_strict: false, broken: Vec::new(), diffs: Vec::new() }
+        Self {
+            report,
+            base: None,
+            has_edits: false,
+            is_strict: false,
+            broken: Vec::new(),
+            diffs: Vec::new(),
+            dead_functions: Vec::new(),
+            broken_setups: Vec::new(),
+        }
     }
 
     pub fn add_broken(&mut self, project: &str, files: BTreeSet<String>) {
@@ -36,11 +53,81 @@ impl CheckOutput {
         self.diffs.push((project.to_owned(), diff));
     }
 
+    pub fn add_denied_warning(&mut self, name: &str, project: &Project, warning: &Diagnostic) {
+        let message = format!("`deny` in foundry.toml makes this warning an error: {}", warning.message);
+        let reason = LeftOut { file: warning.file.clone(), span: warning.span, message };
+        self.report.errors.push(Problem::of_left_out(name, project, &reason));
+    }
+
+    pub fn add_dead_functions(&mut self, changes: Vec<Arc<Change>>) {
+        self.dead_functions.extend(changes);
+    }
+
+    pub fn add_broken_setup(&mut self, project: &str, build: &Build, contract: ContractId, why: &str) {
+        let broken = ContractResult::not_fuzzed(project, build, contract, why.to_owned());
+        if self.broken_setups.iter().all(|known| known.key() != broken.key()) {
+            self.broken_setups.push(broken);
+        }
+    }
+
+    /// Lists an edit as not checked. `place` is relative to the project.
+    pub fn add_unchecked_edit(&mut self, project: &str, place: &str, reason: &str) {
+        let subject = if place.is_empty() { project.to_owned() } else { path(project, place) };
+        self.report.skipped.add(Unchecked::Edit, subject, reason);
+    }
+
+    pub fn add_time_limit(&mut self, project: &str, limit: Duration) {
+        let reason = format!(
+            "the limit of {} s ended the check before its work was done; allow more `--seconds`",
+            limit.as_secs()
+        );
+        self.report.skipped.add(Unchecked::Run, project.to_owned(), reason);
+    }
+
+    /// Whether a contract could not be set up in any world, and its author has not disabled it.
+    pub fn cannot_run(&self, project: &str, build: &Build, contract: ContractId) -> bool {
+        let (file, name) = build.shown_name(contract);
+        let mut results =
+            self.report.contracts.iter().filter(|result| result.key() == [project, file, name]).peekable();
+        results.peek().is_some()
+            && results.all(|it| it.cannot_be_fuzzed && !self.report.tests(it).iter().any(|test| test.is_disabled()))
+    }
+
+    /// Leaves out the contracts that the edits turned out not to affect. A test that cannot run may read edited data.
+    pub fn omit_unaffected(&mut self, project: &str, build: &Build, contracts: &[ContractId], has_edited_data: bool) {
+        for (file, name) in contracts.iter().map(|id| build.shown_name(*id)) {
+            let key = [project, file, name].map(str::to_owned);
+            let mut tests = self.report.tests.get(&key).into_iter().flatten();
+            if !(has_edited_data && tests.any(|test| test.gap().is_some() && !test.is_queued())) {
+                self.report.contracts.retain(|contract| contract.key() != key);
+                self.report.tests.remove(&key);
+            }
+        }
+    }
+
+    /// Takes the result of the tests on the final build if that is broken, and else only its time limits.
+    pub fn confirm_with(&mut self, of_final_build: Self) {
+        if of_final_build.has_breakage() {
+            *self = of_final_build;
+        } else {
+            let gaps = of_final_build.report.skipped.0.into_iter();
+            self.report.skipped.0.extend(gaps.filter(|((kind, _), _)| *kind == Unchecked::Run));
+        }
+    }
+
+    /// Whether the text says more than that the check has passed.
+    pub fn has_news(&self) -> bool {
+        self.has_breakage()
+            || self.changes().next().is_some()
+            || !self.report.gaps().0.is_empty()
+            || !self.not_compared().is_empty()
+    }
+
     pub fn has_failed(&self) -> bool {
         self.has_breakage() || self.is_strict && !self.report.gaps().0.is_empty()
     }
 
-    /// The report's JSON, with `passed`, `base`, `broken_files` and `changes`.
+    /// The report's JSON, with the check's own keys.
     pub fn to_json(&self) -> Value {
         let mut json = self.report.to_json();
         let changes = self.diffs.iter().flat_map(|(project, diff)| {
@@ -55,6 +142,11 @@ impl CheckOutput {
         json["base"] = json!(self.base);
         json["broken_files"] = json!(self.broken);
         json["changes"] = changes.collect();
+        json["not_compared"] = json!(self.not_compared());
+        let functions = self.changes().filter(|(_, change)| self.is_dead(change));
+        let functions = functions.map(|(project, it)| json!({ "subject": place(project, it), "reason": it.message }));
+        let setups = self.broken_setups.iter().map(|it| json!({ "subject": it.place(), "reason": it.not_fuzzed }));
+        json["always_reverts"] = functions.chain(setups).collect();
         json
     }
 
@@ -64,26 +156,40 @@ impl CheckOutput {
     }
 
     fn painted(&self, paint: Paint) -> String {
-        if let Some(base) = self.base.as_ref().filter(|_| !self.has_edits) {
+        if let Some(base) = self.base.as_ref().filter(|_| !self.has_edits && !self.has_news()) {
             return format!("check passed: no Solidity file or setting differs from {base}");
         }
         let report = &self.report;
         let mut text = report.findings_as_text(paint);
-        for (project, change) in self.changes().filter(|(_, change)| change.fails_check()) {
-            let head = paint.on(Paint::WARNING, &format!("warning[{}]", change.kind.name()));
-            let _ =
-                writeln!(text, "{head}: {}\n  --> {}\n{}", change.message, place(project, change), change.details());
+        for (project, change) in self.changes().filter(|(_, change)| self.fails_for(change)) {
+            let is_dead = self.is_dead(change);
+            let kind = if is_dead { "always-reverts" } else { change.kind.name() };
+            let head = paint.on(Paint::WARNING, &format!("warning[{kind}]"));
+            let tail = if is_dead { ", and no call of it succeeds" } else { "" };
+            let _ = writeln!(
+                text,
+                "{head}: {}{tail}\n  --> {}\n{}",
+                change.message,
+                place(project, change),
+                change.details()
+            );
             text += "  If that is intended, write `// bellwether-ignore behaviour: REASON` above the function.\n\n";
+        }
+        for ContractResult { project, file, line, name, not_fuzzed, .. } in &self.broken_setups {
+            let head = paint.on(Paint::ERROR, "error[always-reverts]");
+            let why = not_fuzzed.as_deref().unwrap_or_default();
+            let _ = writeln!(text, "{head}: `{name}` no longer runs: {why}\n  --> {}:{line}\n", path(project, file));
         }
         if report.is_verbose {
             text += &report.contracts_as_text(paint);
         }
         text += &report.problems_as_text(paint, |problem| report.is_verbose || problem.is_error());
-        let changed = self.changes().filter(|(_, change)| !change.fails_check());
+        let changed = self.changes().filter(|(_, change)| !self.fails_for(change));
         text += &self.listed("changed", changed.map(|(project, it)| format!("{}: {}", place(project, it), it.message)));
         if !self.has_breakage() {
             let gaps = report.gaps().0.into_iter().map(|((_, subject), reason)| format!("{subject}: {reason}"));
             text += &self.listed("not checked", gaps);
+            text += &self.listed("not compared", self.not_compared().into_iter());
         }
         text + &report.folded_information() + &self.verdict(paint)
     }
@@ -99,7 +205,8 @@ impl CheckOutput {
     fn verdict(&self, paint: Paint) -> String {
         let report = &self.report;
         let found = report.findings.iter().filter(|finding| finding.counts()).count()
-            + self.changes().filter(|(_, change)| change.fails_check()).count();
+            + self.changes().filter(|(_, change)| self.fails_for(change)).count()
+            + self.broken_setups.len();
         let noun = if self.base.is_some() { "new finding" } else { "finding" };
         let mut parts = vec![match self.broken.len() {
             0 => counted(found as u64, noun),
@@ -126,10 +233,35 @@ impl CheckOutput {
         format!("{word}: {}", parts.join(" · "))
     }
 
-    fn has_breakage(&self) -> bool {
+    pub fn has_breakage(&self) -> bool {
         !self.broken.is_empty()
+            || !self.broken_setups.is_empty()
             || self.report.found_something()
-            || self.changes().any(|(_, change)| change.fails_check())
+            || self.changes().any(|(_, change)| self.fails_for(change))
+    }
+
+    fn fails_for(&self, change: &Arc<Change>) -> bool {
+        change.fails_check() || self.is_dead(change)
+    }
+
+    fn is_dead(&self, change: &Arc<Change>) -> bool {
+        self.dead_functions.iter().any(|dead| Arc::ptr_eq(dead, change))
+    }
+
+    /// The edits whose comparison was inconclusive, and the code that only one version has.
+    fn not_compared(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        for (project, diff) in &self.diffs {
+            for edit in &diff.edits {
+                let place = format!("{}:{}", path(project, &edit.edit.source.name), edit.edit.line());
+                let is_listed = self.report.skipped.0.contains_key(&(Unchecked::Edit, place.clone()));
+                if !is_listed && let Some(skip) = edit.verdict.skip() {
+                    lines.push(format!("{place}: `{}`: {skip}", edit.edit.name()));
+                }
+            }
+            lines.extend(diff.not_compared.iter().cloned());
+        }
+        lines
     }
 
     fn changes(&self) -> impl Iterator<Item = (&str, &Arc<Change>)> {

@@ -80,7 +80,8 @@ struct Reached {
 impl FileCoverage {
     /// The coverage of a project's own files. Any of the selected `contracts` that the campaign did not run, or all
     /// without a campaign, count as uncovered.
-    pub(super) fn of_project(
+    #[doc(hidden)]
+    pub fn of_project(
         name: &str,
         project: &Project,
         build: &Arc<Build>,

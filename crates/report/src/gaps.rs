@@ -7,6 +7,8 @@ use std::collections::BTreeMap;
 /// The kind of thing that was not checked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Unchecked {
+    Run,
+    Edit,
     File,
     Contract,
     Function,
@@ -21,6 +23,8 @@ pub(super) enum Unchecked {
 impl Unchecked {
     fn noun(self) -> &'static str {
         match self {
+            Self::Run => "run",
+            Self::Edit => "edit",
             Self::File => "file",
             Self::Contract => "contract",
             Self::Function => "function",

@@ -20,6 +20,11 @@ impl Report {
         }
     }
 
+    /// Records that a part of the base's storage layouts is not known.
+    pub fn add_uncompared_layouts(&mut self, project: &str, reason: &str) {
+        self.skipped.add(Unchecked::Layout, project.to_owned(), reason);
+    }
+
     /// Adds the layouts, upgrades, recordings and stored findings that a campaign did not check.
     pub(super) fn add_skipped_checks(&mut self, project: &str, campaign: &Campaign) {
         for (at, skip) in campaign.skipped_layouts() {

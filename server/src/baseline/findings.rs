@@ -1,18 +1,19 @@
 //! [`OldFindings`] identifies pre-existing findings by replaying them on the base revision.
 
-use super::revision::{Baseline, commit, first_error};
+use super::{base::Base, revision::first_error};
 use crate::output;
-use anyhow::Result;
-use bellwether_evm::code::Programs;
+use bellwether_evm::code::{Programs, predecessor};
 use bellwether_finding::Finding;
 use bellwether_source::{
-    compile::{Build, Compiler, SourceId, Toolchain},
-    project::Project,
+    compile::{Build, Compiler, ContractId, SourceId, Toolchain},
+    project::{Config, FileRole, Project},
 };
+use bellwether_world::harness::Harness;
 use std::{
     cell::RefCell,
     collections::{BTreeMap, BTreeSet},
     path::PathBuf,
+    rc::Rc,
     sync::Arc,
 };
 
@@ -20,44 +21,81 @@ type Compiled = (Arc<Build>, Arc<Programs>);
 
 /// A project's base revision. Only the files needed to replay findings are compiled.
 pub(crate) struct OldFindings {
-    baseline: Baseline,
+    base: Rc<Base>,
     project: Project,
+    /// Today's oracles and levels, in the base's worlds.
+    config: Config,
     toolchain: Toolchain,
     trusted: bool,
     /// Builds, keyed by their root files.
-    builds: RefCell<BTreeMap<Vec<PathBuf>, Compiled>>,
+    builds: RefCell<BTreeMap<BTreeSet<PathBuf>, Compiled>>,
 }
 
 impl OldFindings {
-    pub(crate) fn since(revision: &str, project: &Project, toolchain: &Toolchain, trusted: bool) -> Result<Self> {
-        let baseline = Baseline::read(project, revision, &commit(project, revision, trusted)?, trusted)?;
-        baseline.missing.iter().for_each(|missing| output::note(&format!("warning: in {revision}, {missing}")));
-        Ok(Self {
-            baseline,
+    pub(crate) fn on(base: Rc<Base>, project: &Project, toolchain: &Toolchain, trusted: bool) -> Self {
+        let world = base.project().unwrap_or(project).config.world.clone();
+        Self {
+            base,
             project: project.clone(),
+            config: Config { world, ..project.config.clone() },
             toolchain: toolchain.clone(),
             trusted,
             builds: RefCell::default(),
-        })
+        }
     }
 
     /// Whether a finding also reproduces on the base revision. A finding that cannot be replayed there counts as new.
     pub(crate) fn has(&self, finding: &Finding) -> bool {
-        let Self { baseline, project, toolchain, trusted, builds } = self;
-        let Some(job) = baseline.job(project, &finding.harness.build, &files_of(finding)) else { return true };
-        let mut builds = builds.borrow_mut();
-        let (before, programs) = builds.entry(job.files.clone()).or_insert_with(|| {
-            let before = job.run(Compiler::of_project(toolchain, project, *trusted));
-            if !before.failed.is_empty() {
-                let (name, error) = (&baseline.name, first_error(project, &before));
-                output::note(&format!(
-                    "warning: {name} does not compile ({error}), so findings in that code count as new"
-                ));
-            }
-            let programs = Arc::new(Programs::of(&before));
-            (before, programs)
-        });
-        finding.fails_on(before, programs, &project.config)
+        if self.is_untouched(finding) {
+            return true;
+        }
+        let compiled = self.compile(&finding.harness.build, &files_of(finding));
+        compiled.is_some_and(|(before, programs)| finding.fails_on(&before, &programs, &self.config))
+    }
+
+    /// Whether nothing differs that a finding's calls may run or read.
+    pub(crate) fn is_untouched(&self, finding: &Finding) -> bool {
+        let harness = &finding.harness;
+        let build = &harness.build;
+        let loads_code = !build.artifacts_used_by(harness.contract).is_empty();
+        let reads_data = harness.world.has_cheatcodes() && self.base.has_other_data(build);
+        if self.base.has_other_settings || reads_data || loads_code {
+            return self.base.differences.is_empty();
+        }
+        // A new test may give a contract a world in which an old bug shows.
+        let ignores_tests = harness.suite().is_some() && !build.source(finding.violation.place.source).is_test;
+        let imported = BTreeSet::from_iter(files_of(finding).into_iter().flat_map(|id| build.imported_by(id)));
+        let mut edited = imported.iter().map(|id| &build.source(*id).path).filter(|file| self.base.differs(file));
+        edited.all(|file| ignores_tests && self.project.role(file) == FileRole::Test)
+    }
+
+    /// The base's version of a contract in its world, if that could be set up.
+    pub(crate) fn harness_of(&self, build: &Build, contract: ContractId) -> Option<Harness> {
+        let (before, programs) = self.compile(build, &[build.contract(contract).source].into())?;
+        let contract = predecessor(&before, build, contract)?;
+        let harness = Harness::with_config(before, programs, contract, &self.config).ok()?;
+        harness.world.setup_failure.is_none().then_some(harness)
+    }
+
+    fn compile(&self, build: &Build, files: &BTreeSet<SourceId>) -> Option<Compiled> {
+        let files = BTreeSet::from_iter(files.iter().map(|id| build.source(*id).path.clone()));
+        if let Some(compiled) = self.builds.borrow().get(&files) {
+            return Some(compiled.clone());
+        }
+        let before = self.base.compile(&files, Compiler::of_project(&self.toolchain, &self.project, self.trusted))?;
+        let has_warned = self.builds.borrow().values().any(|(build, _)| !build.failed.is_empty());
+        if !before.failed.is_empty() && !has_warned {
+            let problem = match self.base.differences.unknown.first() {
+                Some(folder) => {
+                    format!("has another version of {}, which is not at hand", self.project.relative(folder))
+                }
+                None => format!("does not compile ({})", first_error(self.base.project()?, &before)),
+            };
+            output::note(&format!("warning: {} {problem}, so findings in that code count as new", self.base.name));
+        }
+        let compiled = (before.clone(), Arc::new(Programs::of(&before)));
+        self.builds.borrow_mut().insert(files, compiled.clone());
+        Some(compiled)
     }
 }
 

@@ -2,6 +2,7 @@
 //! Nothing is compiled if they are unchanged.
 
 use super::revision::{Baseline, commit};
+use crate::repository::Repository;
 use bellwether_campaign::Campaign;
 use bellwether_evm::code::may_be_upgraded;
 use bellwether_finding::{LAST_COMMIT, LayoutChecks};
@@ -77,7 +78,7 @@ impl LayoutBaseline {
 
     /// Compiles the revision's build, and gives it to a campaign.
     pub(crate) fn give_to(&mut self, campaign: &Campaign, project: &Project, build: &Arc<Build>, trusted: bool) {
-        let (root, cache) = (project.root.clone(), cache_folder(project));
+        let (root, cache) = (project.original_root().to_owned(), cache_folder(project));
         let compiler =
             move || Compiler::sharing(&Toolchain::waiting(Timeouts::default()), &cache, &root, &root, trusted);
         let before = self.of(project, build, trusted, compiler, |compile| compile());
@@ -85,8 +86,8 @@ impl LayoutBaseline {
     }
 
     /// The parts of the revision that could not be reconstructed.
-    pub(crate) fn missing(&self) -> &[String] {
-        self.read.as_ref().map_or(&[], |(_, baseline)| &baseline.missing)
+    pub(crate) fn missing(&self, build: &Build) -> Vec<String> {
+        self.read.as_ref().map(|(_, baseline)| baseline.missing(build)).unwrap_or_default()
     }
 
     /// Why the last call of `of` did not return the revision's build, although there should be one.
@@ -143,9 +144,15 @@ impl LayoutBaseline {
     fn baseline(&mut self, project: &Project, trusted: bool) -> Option<&Baseline> {
         let revision = self.revision.as_deref().unwrap_or("HEAD");
         // A project need not have a commit, but a revision that was asked for must exist.
-        let commit = commit(project, revision, trusted);
-        let commit =
-            commit.inspect_err(|error| self.error = (revision != "HEAD").then(|| format!("{error:#}"))).ok()?;
+        let commit = match commit(project, revision, trusted) {
+            Ok(commit) => commit,
+            Err(error) => {
+                let error =
+                    if revision == "HEAD" { Repository::of(project, trusted).has_commit().err() } else { Some(error) };
+                self.error = error.map(|error| format!("{error:#}"));
+                return None;
+            }
+        };
         if self.read.as_ref().is_none_or(|(known, _)| *known != commit) {
             let read = Baseline::read(project, revision, &commit, trusted);
             let read =

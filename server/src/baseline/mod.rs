@@ -1,13 +1,19 @@
 //! Compares behaviour, storage layouts and findings with a base revision.
 
+mod base;
 mod behaviour;
+mod differences;
 mod findings;
 mod layouts;
 mod outer;
+mod packages;
 mod revision;
 mod settings;
+mod snapshot;
 
+pub(crate) use base::Base;
+pub(crate) use differences::{Differences, is_solidity};
 pub(crate) use findings::OldFindings;
 pub(crate) use layouts::LayoutBaseline;
 pub(crate) use revision::{Baseline, Texts, commit, first_error, without_via_ir};
-pub(crate) use settings::has_other_settings;
+pub(crate) use snapshot::Snapshot;

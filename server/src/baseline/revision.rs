@@ -3,6 +3,7 @@
 
 use super::{
     outer,
+    packages::Manifests,
     settings::{self, Configuration},
 };
 use crate::repository::Repository;
@@ -27,7 +28,8 @@ pub(crate) struct Baseline {
     /// The display name.
     pub(crate) name: String,
     /// Notes on the parts that could not be reconstructed. Their current versions are used.
-    pub(crate) missing: Vec<String>,
+    missing: Vec<String>,
+    manifests: Manifests,
     pub(super) texts: FileMap<Arc<str>>,
     configuration: Configuration,
     /// The last build for the behaviour diff, and its root files.
@@ -39,7 +41,7 @@ pub(crate) fn commit(project: &Project, revision: &str, trusted: bool) -> Result
     if revision.is_empty() || revision.starts_with('-') {
         bail!("`{revision}` is not a revision; name a branch, a tag or a commit");
     }
-    Repository::at(&project.root, trusted).merge_base(revision).map_err(|error| {
+    Repository::of(project, trusted).merge_base(revision).map_err(|error| {
         anyhow!("cannot read revision `{revision}` ({error:#}); commit the project, or in a shallow clone run `git fetch --unshallow`")
     })
 }
@@ -56,13 +58,24 @@ impl Baseline {
     /// Like `of_commit`, but accepts a commit without sources.
     pub(crate) fn read(project: &Project, revision: &str, commit: &str, trusted: bool) -> Result<Self> {
         let mut baseline = Self { name: revision.to_owned(), ..Self::default() };
-        let repository = Repository::at(&project.root, trusted);
+        let repository = Repository::of(project, trusted);
         baseline.add(project, repository, commit, &|_| true)?;
         if let Err(error) = baseline.add_outer(project, repository, commit) {
             baseline.missing.push(format!("the current files outside of the project stand in: {error:#}"));
         }
-        baseline.missing.extend(settings::other_packages(&project.root, &baseline.configuration));
+        baseline.manifests = Manifests::read(repository, commit)?;
         Ok(baseline)
+    }
+
+    /// Notes on the parts for which a comparison with `build` uses the current versions.
+    pub(crate) fn missing(&self, build: &Build) -> Vec<String> {
+        let packages = self.manifests.changed(build.sources.iter().map(|source| source.path.as_path()));
+        let notes = packages.values().map(|name| {
+            format!(
+                "the npm package {name} had another version, and the installed one stands in; compare the two yourself"
+            )
+        });
+        self.missing.iter().cloned().chain(notes).collect()
     }
 
     /// Adds the files that the project can import from the rest of its repository.
@@ -142,28 +155,6 @@ impl Baseline {
     /// The baseline's production files that no longer exist.
     pub(super) fn removed(&self, project: &Project) -> impl Iterator<Item = &PathBuf> {
         self.texts.keys().filter(|path| project.role(path) == FileRole::Contract && !path.exists())
-    }
-
-    /// Whether a file was deleted, or a file of a submodule differs.
-    pub(crate) fn has_other_dependencies_or_files(&self, project: &Project) -> bool {
-        let differs = |(path, text): (&PathBuf, &Arc<str>)| match read_text(path) {
-            Ok(now) => project.role(path) == FileRole::Dependency && !text.lines().eq(now.lines()),
-            Err(_) => !path.exists(),
-        };
-        self.texts.iter().any(differs)
-    }
-
-    /// Those of these files that do not compile in the baseline. A file that it lacks is not among them.
-    pub(crate) fn failing_among(
-        &self,
-        project: &Project,
-        files: &BTreeSet<String>,
-        compiler: Compiler,
-    ) -> BTreeSet<String> {
-        let files =
-            files.iter().map(|file| project.root.join(file)).filter(|path| self.texts.contains_key(path)).collect();
-        let texts = self.texts.iter().map(|(path, text)| (path.clone(), text.clone())).collect();
-        Job { project: without_via_ir(&self.project(project)), files, texts }.run(compiler).failed.clone()
     }
 
     /// The project with the baseline's remappings and compiler settings.

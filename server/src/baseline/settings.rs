@@ -1,9 +1,6 @@
 //! Reconstructs a project's remappings and compiler settings from its earlier configuration files.
 
-use crate::repository::{self, Repository};
-use anyhow::Result;
 use bellwether_source::project::{FileIdentity, Project, SolcChoice, read_any_encoding};
-use bellwether_world::recording;
 use std::{collections::BTreeMap, fs, path::Path};
 
 /// The files that decide how sources are compiled.
@@ -38,25 +35,6 @@ pub(super) fn with_configuration(project: &Project, earlier: &Configuration) -> 
     project
 }
 
-/// Whether a file that decides how the project is compiled or judged differs from a commit: its configuration, or a recording.
-pub(crate) fn has_other_settings(project: &Project, repository: Repository<'_>, commit: &str) -> Result<bool> {
-    // Its dependencies are compared by their sources, if git has them.
-    let names = || files().filter(|name| *name != "package.json").chain(["bellwether.toml"]);
-    let is_setting = |file: &str| names().any(|name| name == file) || recording::is_recording(Path::new(file));
-    let committed = repository.tree(commit, is_setting)?.files;
-    let known = repository.ask(&["ls-files", "--cached", "--others", "--exclude-standard", "-z"])?;
-    let differs = |file: &String| {
-        let lines = |bytes: &[u8]| String::from_utf8_lossy(bytes).replace('\r', "");
-        committed.get(file).map(|bytes| lines(bytes))
-            != fs::read(project.root.join(file)).ok().map(|bytes| lines(&bytes))
-    };
-    Ok(committed
-        .keys()
-        .cloned()
-        .chain(repository::names(&known).filter(|file| is_setting(file)))
-        .any(|file| differs(&file)))
-}
-
 fn current(root: &Path) -> Configuration {
     files().filter_map(|name| Some((name.to_owned(), read_any_encoding(&root.join(name)).ok()?))).collect()
 }
@@ -72,18 +50,4 @@ fn load(configuration: &Configuration, root: &Path) -> Option<Project> {
     let mut project = Project::load(&folder).ok()?;
     project.remappings = project.remappings_at(root, scratch.path());
     Some(project)
-}
-
-/// A note if the npm dependencies have changed, since the baseline is compiled with the installed ones.
-pub(super) fn other_packages(root: &Path, earlier: &Configuration) -> Option<String> {
-    let dependencies = |configuration: &Configuration| {
-        let package: serde_json::Value = serde_json::from_str(configuration.get("package.json")?).ok()?;
-        let lists = ["dependencies", "devDependencies"].into_iter().filter_map(|key| package[key].as_object().cloned());
-        Some(BTreeMap::from_iter(lists.flatten()))
-    };
-    let (then, now) = (dependencies(earlier)?, dependencies(&current(root))?);
-    let changed = then.iter().filter(|(name, version)| now.get(*name) != Some(version));
-    let changed =
-        Vec::from_iter(changed.map(|(name, version)| format!("{name} {}", version.as_str().unwrap_or_default())));
-    (!changed.is_empty()).then(|| format!("the installed npm packages stand in for {}", changed.join(", ")))
 }

@@ -1,92 +1,105 @@
-//! [`Edits`] are the differences between a project's working tree and a revision. Finding them compiles nothing.
+//! [`Edits`] are the differences from the base that a build or a test of the project may notice. Finding them compiles nothing.
 
 use crate::{
-    baseline::{self, Baseline},
-    fuzz::changed_since,
-    output,
-    repository::Repository,
+    baseline::{Base, is_solidity},
+    fuzz::hunks,
 };
-use anyhow::Result;
 use bellwether_fuzzer::Lines;
 use bellwether_source::{
-    compile::{Build, NodeKind, Source, SourceId},
-    project::{FileRole, Project},
+    compile::{Build, BuildInputs, NodeKind, Source},
+    project::{FileIdentity, Project, read_text},
 };
+use bellwether_syntax::tokens::without_comments;
+use bellwether_world::recording::is_recording;
 use std::{
     collections::BTreeSet,
     ops::RangeInclusive,
     path::{Path, PathBuf},
+    rc::Rc,
 };
 
 pub(super) struct Edits {
-    pub(super) baseline: Baseline,
-    /// The changed lines of the sources and tests.
-    hunks: Vec<Lines>,
-    /// Whether a change may affect any contract: to the settings, a recording or a dependency, or a deleted file.
-    affects_all: bool,
+    pub(super) base: Rc<Base>,
+    /// All files that count as edited.
+    pub(super) files: Vec<PathBuf>,
+    /// The compiled files among them.
+    pub(super) sources: BTreeSet<PathBuf>,
+    pub(super) has_deletions: bool,
+    /// Whether tests may read an edited file that is no source.
+    pub(super) has_data: bool,
+    /// Whether any contract may behave differently, through the settings or a recording.
+    pub(super) affects_all: bool,
 }
 
 impl Edits {
-    /// `None` if no revision is named and the project has no commit. With a `file`, other edits do not count.
-    pub(super) fn since(
-        requested: Option<&str>,
-        project: &Project,
-        file: Option<&Path>,
-        trusted: bool,
-    ) -> Result<Option<Self>> {
-        let revision = requested.or(project.diff_settings().base.as_deref()).unwrap_or("HEAD");
-        let commit = match baseline::commit(project, revision, trusted) {
-            Err(_) if revision == "HEAD" => {
-                output::note("note: there is no git commit to compare with, so everything is checked");
-                return Ok(None);
+    /// If files are given, the edits of others do not count.
+    pub(super) fn since(base: Base, project: &Project, inputs: &BuildInputs, given: &[PathBuf]) -> Self {
+        let differences = &base.differences;
+        let given = BTreeSet::from_iter(given.iter().map(|file| FileIdentity::of(file)));
+        let counts = |file: &Path| given.is_empty() || given.contains(&FileIdentity::of(file));
+        // A lock file stands for its packages.
+        let counts_packages = given.iter().any(|file| !is_solidity(file.path()));
+        let is_edited =
+            |file: &&Path| base.differs(file) && (counts(file) || counts_packages && is_unknown(&base, file));
+        let sources = BTreeSet::from_iter(inputs.files().into_iter().filter(is_edited).map(Path::to_owned));
+
+        let readable = Vec::from_iter(project.readable_paths().iter().map(|path| FileIdentity::of(path)));
+        let may_break_import = !inputs.are_whole() && base.may_lack_imports();
+        let mut files = Vec::from_iter(sources.iter().cloned());
+        let mut has_deletions = false;
+        let mut has_data = false;
+        let mut affects_all = false;
+        for file in differences.files.keys().chain(&differences.unknown).filter(|file| counts(file)) {
+            let is_deleted = is_solidity(file) && !file.exists();
+            let is_global = !is_solidity(file) && base.has_other_settings || is_recording(file) || is_deployment(file);
+            let is_data = readable.iter().any(|path| FileIdentity::of(file).path().starts_with(path.path()));
+            has_deletions |= is_deleted;
+            has_data |= is_data && !is_solidity(file);
+            affects_all |= is_global;
+            if is_deleted || is_global || is_data || may_break_import {
+                files.push(file.clone());
             }
-            commit => commit?,
-        };
-        let repository = Repository::at(&project.root, trusted);
-        if repository.commit("MERGE_HEAD").is_ok() {
-            output::note(
-                "note: a merge is in progress, so all that it brings in counts as edited; resolve its conflicts first",
-            );
         }
-        let baseline = Baseline::read(project, revision, &commit, trusted)?;
-        let changed =
-            changed_since(&project.root, &commit, trusted)?.into_iter().map(|(file, lines)| Lines { file, lines });
-        let (mut hunks, others): (Vec<_>, Vec<_>) = changed.partition(|hunk| is_own(project, &hunk.file));
-        hunks.retain(|hunk| file.is_none_or(|file| file == hunk.file));
-        let affects_all = file.is_none()
-            && (others.iter().any(|hunk| project.role(&hunk.file) == FileRole::Dependency)
-                || baseline.has_other_dependencies_or_files(project)
-                || baseline::has_other_settings(project, repository, &commit)?);
-        Ok(Some(Self { baseline, hunks, affects_all }))
+        Self { base: base.into(), files, sources, has_deletions, has_data, affects_all }
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.hunks.is_empty() && !self.affects_all
-    }
-
-    pub(super) fn files(&self) -> impl Iterator<Item = PathBuf> {
-        BTreeSet::from_iter(self.hunks.iter().map(|hunk| hunk.file.clone())).into_iter()
-    }
-
-    /// The files that an edit can affect, since they have it or import it. `None` if that is all.
-    pub(super) fn affected(&self, build: &Build) -> Option<BTreeSet<SourceId>> {
-        let edited = self.files().filter_map(|file| build.source_at(&file));
-        let dependents = edited.flat_map(|file| (0..).map(SourceId).zip(build.dependents_of(file)));
-        (!self.affects_all).then(|| dependents.filter_map(|(id, depends)| depends.then_some(id)).collect())
+    /// The changed lines of a source. Empty if only its formatting or plain comments differ.
+    pub(super) fn changed_lines(&self, file: &Path, build: &Build) -> Vec<RangeInclusive<usize>> {
+        let before = self.base.path_of(file).and_then(|file| read_text(&file).ok()).unwrap_or_default();
+        let after = read_text(file).unwrap_or_default();
+        let source = build.source_at(file);
+        let has_annotations = build.annotations().all.values().any(|annotation| Some(annotation.source) == source);
+        if !has_annotations && without_comments(&before) == without_comments(&after) && tags(&before).eq(tags(&after)) {
+            return Vec::new();
+        }
+        hunks(before.as_bytes(), after.as_bytes())
     }
 
     /// The lines that the search aims at.
     pub(super) fn targets(&self, build: &Build) -> Vec<Lines> {
-        let widen = |hunk: &Lines| {
-            let lines = with_functions(build.source(build.source_at(&hunk.file)?), &hunk.lines);
-            Some(Lines { file: hunk.file.clone(), lines })
-        };
-        self.hunks.iter().filter_map(widen).collect()
+        let mut targets = Vec::new();
+        for file in &self.sources {
+            let Some(source) = build.source_at(file) else { continue };
+            for lines in self.changed_lines(file, build) {
+                targets.push(Lines { file: file.clone(), lines: with_functions(build.source(source), &lines) });
+            }
+        }
+        targets
     }
 }
 
-fn is_own(project: &Project, file: &Path) -> bool {
-    matches!(project.role(file), FileRole::Contract | FileRole::Test)
+fn is_unknown(base: &Base, file: &Path) -> bool {
+    base.differences.unknown.iter().any(|folder| FileIdentity::of(file).under(folder).is_some())
+}
+
+/// Whether a file is a manifest of OpenZeppelin's upgrade plugins.
+fn is_deployment(file: &Path) -> bool {
+    file.parent().is_some_and(|folder| folder.ends_with(".openzeppelin"))
+}
+
+/// NatSpec's custom tags, which can name a storage location or an upgrade.
+fn tags(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().filter_map(|line| Some(line.split_once("@custom:")?.1.trim()))
 }
 
 /// Widens changed lines to the functions that they touch, since a deleted check leaves no code. A change outside of all functions,

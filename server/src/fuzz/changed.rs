@@ -33,14 +33,15 @@ pub(crate) fn changed_since(root: &Path, commit: &str, trusted: bool) -> Result<
             changed.extend(hunks(text, &now).into_iter().map(|lines| (path.clone(), lines)));
         }
     }
-    let known = repository.ask(&["ls-files", "--cached", "--others", "--exclude-standard", "-z", "--", "*.sol"])?;
-    let new = names(&known).filter(|file| !committed.contains_key(file) && root.join(file).is_file());
+    let known = repository.ask(&["ls-files", "--cached", "--others", "--exclude-standard", "-z"])?;
+    let new = names(&known)
+        .filter(|file| file.ends_with(".sol") && !committed.contains_key(file) && root.join(file).is_file());
     changed.extend(new.map(|file| (root.join(file), 1..=usize::MAX)));
     Ok(changed)
 }
 
 /// The changed line ranges in `new`, 1-based. Ignores line endings, which git converts.
-fn hunks(old: &[u8], new: &[u8]) -> Vec<RangeInclusive<usize>> {
+pub(crate) fn hunks(old: &[u8], new: &[u8]) -> Vec<RangeInclusive<usize>> {
     let (old, new) = (String::from_utf8_lossy(old), String::from_utf8_lossy(new));
     let mut input = InternedInput::default();
     input.update_before(LineIndex::split(&old));

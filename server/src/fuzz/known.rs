@@ -2,11 +2,17 @@
 //! Known findings are reported separately and do not affect the exit code.
 
 use super::arguments::Arguments;
-use crate::baseline::OldFindings;
+use crate::{
+    baseline::{Base, OldFindings},
+    trust,
+};
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether_finding::{Finding, Saved, check_format};
 use bellwether_report::Known;
-use bellwether_source::project::read_any_encoding;
+use bellwether_source::{
+    compile::{BuildInputs, Toolchain},
+    project::{Project, read_any_encoding},
+};
 use serde_json::Value;
 use std::{
     collections::BTreeSet,
@@ -77,6 +83,23 @@ fn ids_of(json: &Value) -> Option<Vec<String>> {
         (Some(findings), None) => all(findings),
         (None, _) => of_one(json),
     }
+}
+
+/// Reads the revision of `--new-since`.
+pub(super) fn old_findings(
+    revision: &str,
+    project: &Project,
+    toolchain: &Toolchain,
+    arguments: &Arguments,
+) -> Result<OldFindings> {
+    let trusted = arguments.trust;
+    let open = |root: &Path| {
+        let mut project = trust::open(root, trusted)?;
+        arguments.configure(&mut project)?;
+        Ok(project)
+    };
+    let base = Base::read(project, &BuildInputs::of(project, trusted), revision, &open, trusted)?;
+    Ok(OldFindings::on(base.into(), project, toolchain, trusted))
 }
 
 /// The reason why a finding counts as known; `None` if it is new.

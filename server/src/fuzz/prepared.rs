@@ -264,8 +264,10 @@ impl Prepared {
             }
         }
         progress.end();
-        for missing in base.missing().iter().filter(|_| arguments.new_since.is_none()) {
+        let missing = base.missing(&self.build).join("; ");
+        if !missing.is_empty() {
             output::note(&format!("warning: in {}, {missing}", base.name()));
+            report.add_uncompared_layouts(&self.name, &format!("in {}, {missing}", base.name()));
         }
         let waited = run.why_ended(report).unwrap_or(TOO_LITTLE);
         let products = self.project.config.products();

@@ -1,5 +1,12 @@
 //! `bellwether check` fails for what the edits since a revision have broken, and for nothing else.
 
+mod affected;
+#[cfg(unix)]
+mod beside_forge;
+mod git;
+mod hook;
+mod old_or_new;
+
 use crate::{
     base::Repository,
     client::{Client, project::Project},
@@ -19,10 +26,6 @@ const TEST: &str = "import '../src/Gauge.sol';
     contract GaugeTest { Gauge gauge; function setUp() public { gauge = new Gauge(); }
         function test_double() public view { require(gauge.double(2) == 4); } }";
 const GUARD: &str = "require(by <= 10);";
-
-/// Long enough for any machine. The check ends at the first breakage.
-const UNTIL_BROKEN: &str = "--seconds=120";
-const BRIEFLY: &str = "--seconds=1";
 
 fn gauge() -> Repository {
     Repository::of(&[("src/Gauge.sol", GAUGE), ("test/Gauge.t.sol", TEST)])
@@ -55,10 +58,10 @@ fn report(repository: &Repository, options: &str) -> Value {
 fn a_new_finding_fails_it_and_an_old_one_does_not() {
     let repository = gauge();
     repository.edit("src/Gauge.sol", "level = by;", "level = by / 2;");
-    assert_says(check(&repository, BRIEFLY), 0, &["check passed: 0 new findings since HEAD", "changed: "]);
+    assert_says(check(&repository, ""), 0, &["check passed: 0 new findings since HEAD", "changed: "]);
 
     repository.edit("src/Gauge.sol", GUARD, "");
-    let report = report(&repository, UNTIL_BROKEN);
+    let report = report(&repository, "");
     let new = report["findings"].as_array().unwrap().iter().filter(|finding| finding.get("known").is_none());
     assert_eq!(Vec::from_iter(new.map(|finding| &finding["line"])), [5], "{report:#}");
     assert_eq!((&report["passed"], &report["base"]), (&json!(false), &json!("HEAD")));
@@ -69,12 +72,12 @@ fn a_new_finding_fails_it_and_an_old_one_does_not() {
 fn a_broken_test_fails_it_unless_it_failed_on_the_base() {
     let repository = gauge();
     repository.edit("src/Gauge.sol", "* 2", "* 3");
-    assert_says(check(&repository, UNTIL_BROKEN), 1, &["test_double", "check failed"]);
+    assert_says(check(&repository, ""), 1, &["test_double", "check failed"]);
 
     repository.commit("");
     repository.edit("src/Gauge.sol", "level = by;", "level = by / 2;");
-    assert_says(check(&repository, BRIEFLY), 0, &["check passed"]);
-    assert_says(check(&repository, &format!("{UNTIL_BROKEN} --base HEAD~1")), 1, &["test_double"]);
+    assert_says(check(&repository, ""), 0, &["check passed"]);
+    assert_says(check(&repository, "--base HEAD~1"), 1, &["test_double"]);
 }
 
 #[test]
@@ -90,7 +93,7 @@ fn a_dropped_access_check_fails_it() {
         function add() external { require(msg.sender == owner); n++; } }";
     let repository = Repository::of(&[("src/Counter.sol", counter)]);
     repository.edit("src/Counter.sol", "require(msg.sender == owner);", "");
-    assert_says(check(&repository, UNTIL_BROKEN), 1, &["warning[access-opened]"]);
+    assert_says(check(&repository, ""), 1, &["warning[access-opened]"]);
 }
 
 #[test]
@@ -112,8 +115,8 @@ fn code_that_no_longer_compiles_fails_it() {
 
     repository.commit("");
     repository.write("src/Other.sol", "contract Other { uint public n; function add() external { n = 1; } }");
-    assert_says(check(&repository, BRIEFLY), 0, &["not checked"]);
-    assert_says(check(&repository, &format!("{BRIEFLY} --strict")), 1, &["check failed"]);
+    assert_says(check(&repository, ""), 0, &["not checked"]);
+    assert_says(check(&repository, "--strict"), 1, &["check failed"]);
 }
 
 #[test]
@@ -121,7 +124,7 @@ fn a_changed_storage_layout_fails_it() {
     let vault = "/// @custom:oz-upgrades\ncontract Vault { address public owner; bool public paused; }";
     let repository = Repository::of(&[("src/Vault.sol", vault)]);
     repository.edit("src/Vault.sol", "address public owner;", "uint public fee; address public owner;");
-    assert_says(check(&repository, UNTIL_BROKEN), 1, &["[layout-change]"]);
+    assert_says(check(&repository, ""), 1, &["[layout-change]"]);
 }
 
 #[test]
@@ -137,9 +140,9 @@ fn without_a_commit_everything_is_checked() {
     let repository = Repository(Project::files(&[("foundry.toml", "")]));
     repository.write("src/Gauge.sol", GAUGE);
     let expected = ["there is no git commit to compare with", "old(7)"];
-    assert_says(check(&repository, UNTIL_BROKEN), 1, &expected);
+    assert_says(check(&repository, ""), 1, &expected);
     repository.git("init --quiet");
-    assert_says(check(&repository, UNTIL_BROKEN), 1, &expected);
+    assert_says(check(&repository, ""), 1, &expected);
     assert_says(check(&repository, "--base nowhere"), 2, &["nowhere"]);
 }
 
@@ -155,6 +158,7 @@ fn a_merge_with_conflicts_is_named() {
     merge.args("-c user.name=somebody -c user.email=somebody@example.org merge one".split(' '));
     assert!(!merge.current_dir(repository.0.root()).output().unwrap().status.success());
     assert_says(check(&repository, ""), 1, &["a merge is in progress", "src/Gauge.sol"]);
+    assert_says(check(&repository, "--staged"), 2, &["src/Gauge.sol has a merge conflict"]);
 }
 
 #[test]
@@ -165,12 +169,12 @@ fn two_runs_beside_a_server_leave_the_cache_and_the_corpus_whole() {
     let mut client = Client::open_folder(&root, json!({ "workers": 1, "seed": 1 }));
     client.open(&file);
     let runs = std::thread::scope(|scope| {
-        [(); 2].map(|()| scope.spawn(|| check(&repository, UNTIL_BROKEN))).map(|run| run.join().unwrap())
+        [(); 2].map(|()| scope.spawn(|| check(&repository, ""))).map(|run| run.join().unwrap())
     });
     client
         .diagnostics_with(&file, "both assertions", |shown| shown.iter().filter(|it| it["severity"] == 1).count() == 2);
     client.shut_down_while_fuzzing();
-    for (code, text) in runs.into_iter().chain([check(&repository, UNTIL_BROKEN)]) {
+    for (code, text) in runs.into_iter().chain([check(&repository, "")]) {
         assert!(code == 1 && text.contains("raise(") && !text.contains("warning:"), "{text}");
     }
 }
@@ -179,7 +183,7 @@ fn two_runs_beside_a_server_leave_the_cache_and_the_corpus_whole() {
 fn a_printed_id_is_enough_to_replay_a_finding_and_to_write_its_test() {
     let repository = gauge();
     repository.edit("src/Gauge.sol", GUARD, "");
-    let report = report(&repository, UNTIL_BROKEN);
+    let report = report(&repository, "");
     let finding = report["findings"].as_array().unwrap().iter().find(|finding| finding["line"] == 5).unwrap();
     let run = |subcommand: &str, id: &str| {
         let output = executable().args([subcommand, id]).current_dir(repository.0.root()).output().unwrap();
@@ -217,4 +221,41 @@ fn information_and_mocks_take_a_line_each() {
     assert!(code == 0 && text.lines().count() <= 5 && !text.contains("items[index]"), "{text}");
     assert_says((code, text), 0, &["mocks and examples: MockSink", "information: "]);
     assert_says(fuzz("-v"), 0, &["items[index]", "MockSink.sol:MockSink"]);
+}
+
+#[test]
+fn an_edit_that_never_ran_is_not_checked_and_new_functions_are_not_compared() {
+    let capsule = "contract Capsule { uint public prize;
+        function open(bytes32 phrase) external { if (uint(keccak256(abi.encode(phrase))) == 1) {
+            prize = 100;
+        } }
+        function peek() external pure {} }";
+    let repository = Repository::of(&[("src/Capsule.sol", capsule)]);
+    repository.edit("src/Capsule.sol", "100", "1000");
+    repository.edit("src/Capsule.sol", "peek()", "peek(bool)");
+    let expected = ["edited line 4 was not reached", "not compared: Capsule.peek(bool)", "Capsule.peek() was removed"];
+    assert_says(check(&repository, "--strict"), 1, &expected);
+}
+
+#[test]
+fn the_same_edit_gets_the_same_seed_and_the_same_work() {
+    let run = |new: &str| {
+        let repository = gauge();
+        repository.edit("src/Gauge.sol", "level = by;", new);
+        let output =
+            executable().args(["check", "--workers=1", "--format=json"]).current_dir(repository.0.root()).output();
+        let report: Value = serde_json::from_slice(&output.unwrap().stdout).unwrap();
+        ["seed", "executions"].map(|key| report[key].as_u64().unwrap())
+    };
+    let first = run("level = by / 2;");
+    assert_eq!(run("level = by / 2;"), first);
+    assert_ne!(run("level = by; // Set.")[0], first[0]);
+}
+
+#[test]
+fn a_time_limit_that_ends_the_run_is_reported() {
+    let test = "contract SlowTest { function testFuzz_any(uint) public {} }";
+    let repository = Repository::of(&[("foundry.toml", "[fuzz]\nruns = 4000000000"), ("src/Gauge.sol", GAUGE)]);
+    repository.write("test/Slow.t.sol", test);
+    assert_says(check(&repository, "--seconds=1"), 0, &["the limit of 1 s ended the check"]);
 }

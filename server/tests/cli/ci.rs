@@ -3,6 +3,8 @@
 
 #![cfg(unix)]
 
+mod hooks;
+
 use crate::support::pypi;
 use expect_test::expect;
 use std::{
@@ -113,47 +115,9 @@ fn documented_ci_commands_work() {
         0 bellwether corpus minimise corpus
         1 bellwether fuzz --workers 1 --seed 1 --executions 100000
         1 bellwether fuzz --strict --seconds 600 --until-quiet --corpus corpus --format junit --out junit.xml --html report.html
-        1 bellwether check
         0 bellwether doctor
     "#]]
     .assert_eq(&told);
-}
-
-/// The first block of `docs/ci.md` that has these words.
-fn block_with(words: &str) -> String {
-    let page = std::fs::read_to_string(clone().join("docs/ci.md")).unwrap();
-    let block = page.split("```").skip(1).step_by(2).find(|block| block.contains(words)).unwrap();
-    block.split_once('\n').unwrap().1.to_owned()
-}
-
-#[test]
-fn the_hook_of_an_agent_answers_on_standard_error_with_exit_code_2() {
-    let settings: serde_json::Value = serde_json::from_str(&block_with("PostToolUse")).unwrap();
-    let hook = settings["hooks"]["PostToolUse"][0]["hooks"][0]["command"].as_str().unwrap();
-    let folder = repository();
-    let command = format!("export CLAUDE_PROJECT_DIR='{}'; cd /; {hook}", folder.path().display());
-    let output = shell(folder.path(), &command);
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.code() == Some(2) && said.contains("src/Counter.sol:10"), "{output:?}");
-    assert!(output.stdout.is_empty(), "{output:?}");
-    git(folder.path(), &["checkout", "--", "."]);
-    assert!(shell(folder.path(), &command).status.success());
-}
-
-#[test]
-fn the_hook_of_git_refuses_a_broken_commit() {
-    use std::os::unix::fs::PermissionsExt;
-
-    let folder = repository();
-    let hook = folder.path().join(".git/hooks/pre-commit");
-    std::fs::create_dir_all(hook.parent().unwrap()).unwrap();
-    std::fs::write(&hook, block_with("#!/bin/sh")).unwrap();
-    std::fs::set_permissions(&hook, std::fs::Permissions::from_mode(0o755)).unwrap();
-    let commit = "git -c user.name=A -c user.email=a@example.org -c commit.gpgsign=false commit --all --message edit";
-    let output = shell(folder.path(), commit);
-    assert!(!output.status.success() && String::from_utf8_lossy(&output.stderr).contains("check failed"), "{output:?}");
-    std::fs::write(folder.path().join("src/Counter.sol"), SOUND.replace("by < 9", "by < 8")).unwrap();
-    assert!(shell(folder.path(), commit).status.success());
 }
 
 /// Runs the action's script. Returns its exit code, its step outputs and its last line of standard output.
@@ -360,36 +324,6 @@ fn the_action_installs_the_release_of_this_platform() {
         String::from_utf8_lossy(&output.stdout)
             .starts_with("::error::there is no release of Bellwether for Plan9 on X64")
     );
-}
-
-#[test]
-#[ignore = "needs pre-commit"]
-fn pre_commit_rejects_a_commit_with_a_bug() {
-    let pre_commit = pypi::program("pre-commit==4.3.0", "pre-commit");
-    let folder = repository();
-    let page = std::fs::read_to_string(clone().join("docs/ci.md")).unwrap();
-    let (_, recipe) = page.split_once("```yaml\nrepos:\n").unwrap();
-    let recipe = format!("repos:\n{}", recipe.split_once("```").unwrap().0);
-    std::fs::write(folder.path().join(".pre-commit-config.yaml"), recipe).unwrap();
-    let run = |program: &Path, arguments: &[&str]| {
-        let identity = ["AUTHOR", "COMMITTER"]
-            .map(|who| [(format!("GIT_{who}_NAME"), "A"), (format!("GIT_{who}_EMAIL"), "a@example.org")]);
-        let mut command = Command::new(program);
-        command.args(arguments).current_dir(folder.path()).envs(environment()).envs(identity.into_iter().flatten());
-        command.env("PRE_COMMIT_HOME", folder.path().join(".git/pre-commit")).output().unwrap()
-    };
-    let installed = run(&pre_commit, &["install"]);
-    assert!(installed.status.success(), "{installed:?}");
-    let commit = || run(Path::new("git"), &["commit", "--quiet", "--message", "a change"]);
-    git(folder.path(), &["add", "."]);
-    let refused = commit();
-    let said = String::from_utf8_lossy(&refused.stderr);
-    assert_eq!(refused.status.code(), Some(1), "{said}");
-    assert!(said.contains("bellwether") && said.contains("n != 5"), "{said}");
-    std::fs::write(folder.path().join("src/Counter.sol"), SOUND.replace("by < 9", "by < 8")).unwrap();
-    git(folder.path(), &["add", "."]);
-    let accepted = commit();
-    assert!(accepted.status.success(), "{}", String::from_utf8_lossy(&accepted.stderr));
 }
 
 #[test]

@@ -1,0 +1,278 @@
+//! A [`ProjectCheck`] takes one project from its build to its part of the result.
+
+use super::{
+    affected::Affected,
+    arguments::Arguments,
+    breakage::{Breakage, dead_functions},
+    compile::Builder,
+    search::{BaseBuild, EarlyEnd, Search},
+    subject::Subject,
+    unseen,
+};
+use crate::{
+    baseline::{Baseline, LayoutBaseline, OldFindings, without_via_ir},
+    deadline::Deadline,
+    fuzz::rebase,
+    output, reported_findings,
+    run_setup::{RunSetup, on_interrupt},
+};
+use anyhow::{Context, Result};
+use bellwether_campaign::{Campaign, Round};
+use bellwether_fuzzer::{Event, Options};
+use bellwether_report::{Known, Report, ReportedFinding, check::CheckOutput};
+use bellwether_search::corpus::store::CorpusStore;
+use bellwether_source::compile::{Build, ContractId, Timeouts, Toolchain, cache_folder};
+use bellwether_world::harness::HarnessKind;
+use std::{
+    sync::{Arc, atomic::Ordering},
+    time::{Duration, Instant},
+};
+
+/// The longest that the default work may take. Heuristic.
+const MAX_TIME: Duration = Duration::from_secs(120);
+/// The transactions without new coverage after which a contract is done. Heuristic.
+const QUIET_AFTER: u64 = 100_000;
+/// Any JSON reader represents a seed with this many hexadecimal digits exactly.
+const SEED_DIGITS: usize = 12;
+
+const STOPPED: &str = "the check stopped at the first breakage";
+const NO_TURN: &str = "the check ended before its turn; allow more `--seconds`";
+
+pub(super) fn check_all(arguments: &Arguments, subjects: &[Subject]) -> Result<CheckOutput> {
+    let toolchain = Toolchain::waiting(Timeouts::default());
+    let interrupted = on_interrupt(&toolchain)?;
+    let seed = arguments.search.seed.unwrap_or(u64::from_str_radix(&Subject::digest(subjects)[..SEED_DIGITS], 16)?);
+    let mut result = CheckOutput::new(Report::new(seed, arguments.search.workers()));
+    result.report.only_new = true;
+    result.report.is_verbose = arguments.verbose > 0;
+    result.is_strict = arguments.strict;
+    for subject in subjects {
+        let setup = RunSetup::of(subject.project.clone(), &arguments.search, &toolchain, &interrupted);
+        let mut old = None;
+        if let Some(edits) = &subject.edits {
+            result.base = Some(edits.base.name.clone());
+            if edits.files.is_empty() {
+                continue;
+            }
+            result.has_edits = true;
+            old = Some(OldFindings::on(edits.base.clone(), &subject.project, &toolchain, arguments.search.trust));
+        }
+        ProjectCheck { arguments, subject, setup: &setup, breakage: Breakage::new(&setup, old) }.run(&mut result)?;
+    }
+    // A comparison's compiler may still be running.
+    toolchain.stop();
+    result.report.interrupted = interrupted.load(Ordering::SeqCst);
+    Ok(result)
+}
+
+struct ProjectCheck<'a> {
+    arguments: &'a Arguments,
+    subject: &'a Subject,
+    setup: &'a RunSetup,
+    breakage: Breakage<'a>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Pass {
+    /// Everything, with the project's own settings.
+    Whole,
+    /// Everything, without the via-IR that the project asks for, which is slow to compile.
+    Fast,
+    /// The tests on the via-IR build, once the fast pass has found nothing.
+    FinalTests,
+}
+
+impl ProjectCheck<'_> {
+    fn run(&self, result: &mut CheckOutput) -> Result<()> {
+        let Subject { name, project, .. } = self.subject;
+        if project.compiler.via_ir {
+            let mut of_final_build = result.clone();
+            self.pass(Pass::Fast, result)?;
+            if !result.has_breakage() && !self.setup.is_interrupted() {
+                self.pass(Pass::FinalTests, &mut of_final_build)?;
+                result.confirm_with(of_final_build);
+            }
+        } else {
+            self.pass(Pass::Whole, result)?;
+        }
+        reported_findings::keep(project, name, &result.report);
+        Ok(())
+    }
+
+    fn pass(&self, pass: Pass, result: &mut CheckOutput) -> Result<()> {
+        let Self { subject, setup, .. } = *self;
+        let project = if pass == Pass::Fast { &without_via_ir(&subject.project) } else { &subject.project };
+        let builder = Builder { subject, setup, project };
+        let Some(build) = builder.build(result) else { return Ok(()) };
+        result.report.add_left_out(&subject.name, project, &build);
+        self.search(pass, &build, result)?;
+        if pass != Pass::Fast && !result.has_breakage() && !setup.is_interrupted() {
+            builder.build_rest(result);
+        }
+        Ok(())
+    }
+
+    fn search(&self, pass: Pass, build: &Arc<Build>, result: &mut CheckOutput) -> Result<()> {
+        let Subject { name, project, edits, .. } = self.subject;
+        let affected = Affected::of(self.subject, build);
+        self.arguments.search.check_contracts(build)?;
+        let asked = Options { contracts: self.arguments.search.contract.clone(), ..Options::default() };
+        let mut contracts = affected.candidates(asked.contracts_of(build));
+        contracts.retain(|id| pass != Pass::FinalTests || HarnessKind::of(build, *id) == HarnessKind::Test);
+        if contracts.is_empty() {
+            unseen::report(self.subject, build, None, result);
+            return Ok(());
+        }
+
+        let (campaign, events) =
+            Campaign::start_with_events(self.options(pass, build, &contracts, result.report.seed)?)?;
+        // Nothing runs before the first round.
+        campaign.start_round(Round::Diff, 0);
+        let mut base = None;
+        if pass != Pass::FinalTests && affected.has_production_edit() {
+            base = self.compile_base(build)?;
+            let revision = edits.as_ref().map(|edits| edits.base.name.as_str());
+            LayoutBaseline::configured(project, revision).give_to(
+                &campaign,
+                project,
+                build,
+                self.arguments.search.trust,
+            );
+        }
+        let started = Instant::now();
+        let time = self.arguments.seconds.map_or(MAX_TIME, Duration::from_secs);
+        let mut deadline = Deadline::new(Some(time), &self.setup.interrupted);
+        deadline.start_if(true);
+        rebase(&campaign, (build, project, 1), &deadline, || {})?;
+
+        let breakage = &self.breakage;
+        let mut search = Search {
+            campaign: &campaign,
+            build,
+            affected: &affected,
+            breakage,
+            deadline: &deadline,
+            base,
+            base_error: None,
+        };
+        let mut end = search.run_tests().break_value();
+        let lacks_tests = end == Some(EarlyEnd::Time);
+        if end.is_none() && pass != Pass::FinalTests {
+            end = search.fuzz(edits.is_some()).break_value();
+            if end.is_none() && self.arguments.seconds.is_some() {
+                end = search.fuzz_on().break_value().filter(|end| *end == EarlyEnd::Breakage);
+            }
+        }
+        let elapsed = started.elapsed();
+        campaign.wind_up(Deadline::WIND_UP);
+
+        let events = Vec::from_iter(events.try_iter());
+        events.iter().for_each(|event| result.report.add_event(name, event));
+        let waited = if end == Some(EarlyEnd::Breakage) { STOPPED } else { NO_TURN };
+        result.report.add_campaign(name, &campaign, &project.config.products(), elapsed, waited);
+        self.report_findings(&campaign, &mut result.report);
+        result.add_diff(name, campaign.diff_report());
+        if end.is_none() {
+            result.add_dead_functions(dead_functions(&campaign));
+            for test in campaign.tests().list.iter().filter(|test| breakage.has_lost_all_inputs(test)) {
+                let why = format!("`vm.assume` rejects every input of `{}`", test.verdict.name());
+                result.add_broken_setup(name, build, test.contract, &why);
+            }
+        }
+        if pass != Pass::Fast && !result.has_breakage() {
+            self.report_setups(build, &events, result);
+        }
+        // The user's own time replaces the search's work, but not the tests or the comparison.
+        let is_unfinished = self.arguments.seconds.is_none() || lacks_tests || search.base.is_some();
+        if end == Some(EarlyEnd::Time) && deadline.has_passed() && is_unfinished {
+            result.add_time_limit(name, time);
+        }
+        if let Some(error) = &search.base_error {
+            result.add_unchecked_edit(name, "", &format!("behaviour is not compared: {error}"));
+        }
+        let changed = affected.changed(&campaign);
+        contracts.retain(|id| !changed.contains(id) && !affected.is_touched(*id));
+        result.omit_unaffected(name, build, &contracts, edits.as_ref().is_some_and(|edits| edits.has_data));
+        unseen::report(self.subject, build, Some(&campaign), result);
+        Ok(())
+    }
+
+    fn options(&self, pass: Pass, build: &Build, contracts: &[ContractId], seed: u64) -> Result<Options> {
+        let Subject { project, edits, .. } = self.subject;
+        let warn = Box::new(|warning: &str| output::note(&format!("warning: {warning}")));
+        let store = CorpusStore::in_cache(&cache_folder(project), project.original_root(), warn);
+        let store = store.context("cannot start the thread that writes the corpus")?;
+        Ok(Options {
+            workers: self.arguments.search.workers(),
+            seed,
+            // With a budget, all contracts start together, however long their planning takes.
+            executions: Some(u64::MAX),
+            until_quiet: self.arguments.seconds.is_none(),
+            quiet_after: QUIET_AFTER,
+            contracts: contracts
+                .iter()
+                .map(|id| build.shown_name(*id))
+                .map(|(file, name)| format!("{file}:{name}"))
+                .collect(),
+            targets: edits.as_ref().map(|edits| edits.targets(build)).unwrap_or_default(),
+            archive: (pass != Pass::FinalTests).then(|| Arc::new(store)),
+            ..Options::default()
+        })
+    }
+
+    /// Compiles the base beside the tests, so that a breakage does not wait for it.
+    fn compile_base(&self, build: &Arc<Build>) -> Result<Option<BaseBuild>> {
+        let project = self.subject.project.clone();
+        let Some(edits) = &self.subject.edits else { return Ok(None) };
+        if project.diff_settings().enabled == Some(false) {
+            return Ok(None);
+        }
+        let mut baseline = Baseline::read(&project, &edits.base.name, &edits.base.commit, self.arguments.search.trust)?;
+        let build = build.clone();
+        let compiler = self.setup.compiler();
+        let (sender, receiver) = std::sync::mpsc::channel();
+        // The receiver is gone once the run is over.
+        let compile = move || drop(sender.send(baseline.build_for(&project, &build, || compiler)));
+        std::thread::Builder::new().name("baseline".to_owned()).spawn(compile).context("cannot start a thread")?;
+        Ok(Some(receiver))
+    }
+
+    /// Marks the old findings, and replaces one if the edits have opened a new way to its failure.
+    fn report_findings(&self, campaign: &Campaign, report: &mut Report) {
+        let Subject { name, project, .. } = self.subject;
+        report.suggest_recording(name, project);
+        if report.is_verbose {
+            report.add_traces(name, campaign, false);
+        }
+        report.mark_known(name, |finding| self.breakage.is_old(finding).then_some(Known::Unchanged));
+        report.findings.retain(|it| it.project != *name || !it.counts() || self.breakage.is_confirmed(&it.finding));
+        if report.found_something() || self.setup.is_interrupted() {
+            return;
+        }
+        for reported in report.findings.iter_mut().filter(|it| it.project == *name && it.finding.is_serious()) {
+            let new_way =
+                reported.copies.iter().chain([&reported.finding]).find_map(|old| self.breakage.new_way(campaign, old));
+            if let Some(finding) = new_way {
+                *reported = ReportedFinding { project: name.clone(), finding, copies: Vec::new(), known: None };
+            }
+        }
+    }
+
+    /// Reports the contracts and tests that could be set up on the base, and no longer can.
+    fn report_setups(&self, build: &Build, events: &[Event], result: &mut CheckOutput) {
+        for event in events {
+            let (contract, why) = match event {
+                Event::Worldless { contract, why, .. } => (*contract, why),
+                Event::Undeployable { harness, why, .. } => (harness.contract, why),
+                _ => continue,
+            };
+            let name = &self.subject.name;
+            if result.cannot_run(name, build, contract)
+                && !build.has_unsupported_setup(contract)
+                && self.breakage.was_set_up(build, contract)
+            {
+                result.add_broken_setup(name, build, contract, why);
+            }
+        }
+    }
+}
