@@ -48,6 +48,8 @@ pub(super) const SETTINGS_CHANGED: &str = "the settings changed";
 /// The minimum interval between measurements, and its minimum ratio to the duration of one. Requests wait for them.
 const MEASURE_INTERVAL: Duration = Duration::from_secs(1);
 const MEASURE_RATIO: u32 = 10;
+/// The minimum interval between readings of the tests, while the first worlds are planned.
+const EARLY_TESTS_INTERVAL: Duration = Duration::from_millis(500);
 
 /// One project.
 #[derive(Debug)]
@@ -94,6 +96,8 @@ pub(super) struct FuzzedProject {
     unsaved: Unsaved,
     /// Whether the rebase onto the last build is unfinished.
     is_rebasing: bool,
+    /// During the first rebase, when to read the verdicts of the tests that already run.
+    early_tests_at: Option<Instant>,
     /// The time from which lenses no longer show the verdicts of earlier builds.
     settles_at: Instant,
 }
@@ -161,6 +165,7 @@ impl FuzzedProject {
             shows_targets: false,
             unsaved: Unsaved::new(),
             is_rebasing: false,
+            early_tests_at: None,
             settles_at: Instant::now(),
         }
     }
@@ -420,7 +425,17 @@ impl FuzzedProject {
 
     /// Measures the speed since the last call.
     pub(super) fn measure(&mut self, now: Instant) {
-        self.take_measurement(None, now);
+        if self.early_tests_at.is_some() { self.measure_early_tests(now) } else { self.take_measurement(None, now) }
+    }
+
+    /// Shows the verdicts of tests, which do not depend on the worlds that are still planned.
+    fn measure_early_tests(&mut self, now: Instant) {
+        let measured = self.campaign.as_deref().map(Measured::of_tests).unwrap_or_default();
+        self.early_tests_at = Some(now + EARLY_TESTS_INTERVAL.max(now.elapsed() * MEASURE_RATIO));
+        if measured.counts.all() > 0 && !self.queue.has_edit() {
+            self.results_mut().set_measured(measured);
+            self.results_mut().set_stale(false);
+        }
     }
 
     /// Like `measure`. The builder supplies the first measurement of a build, which takes longest.
@@ -466,8 +481,11 @@ impl FuzzedProject {
         }
     }
 
-    /// The time of the next measurement; `None` during a rebase, when the campaign cannot be queried.
+    /// The time of the next measurement; `None` during a later rebase, when the campaign cannot be queried.
     pub(super) fn measured_again_at(&self) -> Option<Instant> {
+        if self.early_tests_at.is_some() {
+            return self.early_tests_at;
+        }
         let measurable = self.is_active() && !self.queue.busy();
         measurable.then(|| self.throughput.map(|it| it.at + MEASURE_INTERVAL.max(it.took * MEASURE_RATIO)))?
     }

@@ -1,7 +1,7 @@
 //! Applies the events of a project's builder and campaign to its results.
 
 use super::{
-    FuzzedProject, FuzzingTime,
+    EARLY_TESTS_INTERVAL, FuzzedProject, FuzzingTime,
     build::{BuildFailure, Built, Compiled, Success},
     build_queue::BACKGROUND,
     event::ProjectEvent,
@@ -103,6 +103,7 @@ impl FuzzedProject {
         if rebases {
             self.generation = generation;
             (self.quiet, self.is_rebasing) = (false, true);
+            self.early_tests_at = self.campaign.is_none().then(|| now + EARLY_TESTS_INTERVAL);
             results.turn();
             self.budget = FuzzingTime::Unlimited;
         } else if results.compiled.as_ref().is_some_and(|before| budget(before) != budget(&compiled)) {
@@ -127,6 +128,7 @@ impl FuzzedProject {
                 .filter(|finding| self.results.is_new(finding))
                 .for_each(|finding| self.timeline.found(finding));
             self.results_mut().replayed(findings);
+            self.early_tests_at = None;
             self.budget = FuzzingTime::of(self.results.compiled.as_deref().map_or(0, budget), now);
             (self.throughput, self.settles_at) = (None, now + SETTLING);
             (self.targets_version, self.is_rebasing) = (None, false);
@@ -139,6 +141,7 @@ impl FuzzedProject {
 
     fn builder_idle(&mut self, now: Instant) {
         self.queue.done();
+        self.early_tests_at = None;
         self.timeline.builder_idle(now);
         self.mark_current();
         self.confirm_findings(now);

@@ -16,8 +16,14 @@ pub(crate) struct Measured {
 
 impl Measured {
     pub(crate) fn of(campaign: &Campaign) -> Self {
+        let tests = Self::of_tests(campaign);
+        Self { survey: campaign.survey(), ..tests }
+    }
+
+    /// Without the coverage.
+    pub(crate) fn of_tests(campaign: &Campaign) -> Self {
         let tests = campaign.tests();
-        Self { survey: campaign.survey(), counts: tests.list.iter().map(state).collect(), tests }
+        Self { survey: Survey::default(), counts: tests.list.iter().map(state).collect(), tests }
     }
 }
 
