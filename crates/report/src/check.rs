@@ -25,10 +25,12 @@ pub struct CheckOutput {
     broken: Vec<String>,
     /// The diff of each project.
     diffs: Vec<(String, DiffReport)>,
+    /// The production files that the base lacks.
+    new_files: Vec<String>,
     /// The changes after which a function always reverts.
     dead_functions: Vec<Arc<Change>>,
-    /// The contracts and tests that can no longer be set up, each with the reason.
-    broken_setups: Vec<ContractResult>,
+    /// The contracts and tests that no longer run, each with the reason.
+    broken_contracts: Vec<ContractResult>,
 }
 
 impl CheckOutput {
@@ -40,8 +42,9 @@ impl CheckOutput {
             is_strict: false,
             broken: Vec::new(),
             diffs: Vec::new(),
+            new_files: Vec::new(),
             dead_functions: Vec::new(),
-            broken_setups: Vec::new(),
+            broken_contracts: Vec::new(),
         }
     }
 
@@ -59,14 +62,18 @@ impl CheckOutput {
         self.report.errors.push(Problem::of_left_out(name, project, &reason));
     }
 
+    pub fn add_new_file(&mut self, project: &str, file: &str) {
+        self.new_files.push(path(project, file));
+    }
+
     pub fn add_dead_functions(&mut self, changes: Vec<Arc<Change>>) {
         self.dead_functions.extend(changes);
     }
 
-    pub fn add_broken_setup(&mut self, project: &str, build: &Build, contract: ContractId, why: &str) {
+    pub fn add_broken_contract(&mut self, project: &str, build: &Build, contract: ContractId, why: &str) {
         let broken = ContractResult::not_fuzzed(project, build, contract, why.to_owned());
-        if self.broken_setups.iter().all(|known| known.key() != broken.key()) {
-            self.broken_setups.push(broken);
+        if self.broken_contracts.iter().all(|known| known.key() != broken.key()) {
+            self.broken_contracts.push(ContractResult { cannot_be_fuzzed: true, ..broken });
         }
     }
 
@@ -93,15 +100,17 @@ impl CheckOutput {
             && results.all(|it| it.cannot_be_fuzzed && !self.report.tests(it).iter().any(|test| test.is_disabled()))
     }
 
-    /// Leaves out the contracts that the edits turned out not to affect. A test that cannot run may read edited data.
+    /// Leaves out the gaps of the contracts that the edits turned out not to affect. A test that cannot run may read edited data.
     pub fn omit_unaffected(&mut self, project: &str, build: &Build, contracts: &[ContractId], has_edited_data: bool) {
         for (file, name) in contracts.iter().map(|id| build.shown_name(*id)) {
             let key = [project, file, name].map(str::to_owned);
-            let mut tests = self.report.tests.get(&key).into_iter().flatten();
-            if !(has_edited_data && tests.any(|test| test.gap().is_some() && !test.is_queued())) {
-                self.report.contracts.retain(|contract| contract.key() != key);
-                self.report.tests.remove(&key);
+            let tests = self.report.tests.entry(key.clone()).or_default();
+            if has_edited_data && tests.iter().any(|test| test.gap().is_some() && !test.is_queued()) {
+                continue;
             }
+            tests.retain(|test| test.gap().is_none());
+            self.report.contracts.retain(|contract| contract.key() != key || contract.executions > 0);
+            self.report.unaffected.insert(key);
         }
     }
 
@@ -145,7 +154,7 @@ impl CheckOutput {
         json["not_compared"] = json!(self.not_compared());
         let functions = self.changes().filter(|(_, change)| self.is_dead(change));
         let functions = functions.map(|(project, it)| json!({ "subject": place(project, it), "reason": it.message }));
-        let setups = self.broken_setups.iter().map(|it| json!({ "subject": it.place(), "reason": it.not_fuzzed }));
+        let setups = self.broken_contracts.iter().map(|it| json!({ "subject": it.place(), "reason": it.not_fuzzed }));
         json["always_reverts"] = functions.chain(setups).collect();
         json
     }
@@ -175,9 +184,9 @@ impl CheckOutput {
             );
             text += "  If that is intended, write `// bellwether-ignore behaviour: REASON` above the function.\n\n";
         }
-        for ContractResult { project, file, line, name, not_fuzzed, .. } in &self.broken_setups {
+        for broken @ ContractResult { project, file, line, name, .. } in &self.broken_contracts {
             let head = paint.on(Paint::ERROR, "error[always-reverts]");
-            let why = not_fuzzed.as_deref().unwrap_or_default();
+            let why = broken.told_not_fuzzed().unwrap_or_default();
             let _ = writeln!(text, "{head}: `{name}` no longer runs: {why}\n  --> {}:{line}\n", path(project, file));
         }
         if report.is_verbose {
@@ -206,7 +215,7 @@ impl CheckOutput {
         let report = &self.report;
         let found = report.findings.iter().filter(|finding| finding.counts()).count()
             + self.changes().filter(|(_, change)| self.fails_for(change)).count()
-            + self.broken_setups.len();
+            + self.broken_contracts.len();
         let noun = if self.base.is_some() { "new finding" } else { "finding" };
         let mut parts = vec![match self.broken.len() {
             0 => counted(found as u64, noun),
@@ -235,7 +244,7 @@ impl CheckOutput {
 
     pub fn has_breakage(&self) -> bool {
         !self.broken.is_empty()
-            || !self.broken_setups.is_empty()
+            || !self.broken_contracts.is_empty()
             || self.report.found_something()
             || self.changes().any(|(_, change)| self.fails_for(change))
     }
@@ -250,7 +259,9 @@ impl CheckOutput {
 
     /// The edits whose comparison was inconclusive, and the code that only one version has.
     fn not_compared(&self) -> Vec<String> {
-        let mut lines = Vec::new();
+        let mut lines = Vec::from_iter(
+            self.new_files.iter().map(|file| format!("{file} is new, except for code that moved there")),
+        );
         for (project, diff) in &self.diffs {
             for edit in &diff.edits {
                 let place = format!("{}:{}", path(project, &edit.edit.source.name), edit.edit.line());

@@ -114,6 +114,8 @@ pub struct Report {
     failures: BTreeMap<[String; 3], BTreeSet<String>>,
     /// The mocks, examples and handlers, each with whether it is in a test file.
     mocks: BTreeMap<[String; 3], bool>,
+    /// The contracts that a check ran only to learn that no edit affects them. Their gaps do not count.
+    unaffected: BTreeSet<[String; 3]>,
     /// The notes on mocks, which the text shows only with the mocks.
     support_notes: Vec<String>,
     /// The gaps that do not follow from the contracts and the errors.
@@ -201,6 +203,7 @@ impl Report {
             unchecked_functions: BTreeMap::new(),
             failures: BTreeMap::new(),
             mocks: BTreeMap::new(),
+            unaffected: BTreeSet::new(),
             support_notes: Vec::new(),
             skipped: Gaps::default(),
             causes: Vec::new(),

@@ -63,7 +63,7 @@ impl Report {
                 ProblemKind::NotFuzzed | ProblemKind::Ignore | ProblemKind::Note => {}
             }
         }
-        for contract in self.contracts.iter().filter(|contract| !self.is_mock(contract)) {
+        for contract in self.contracts.iter().filter(|it| !self.is_mock(it) && !self.unaffected.contains(&it.key())) {
             self.gaps_of(contract).0.into_iter().for_each(|((kind, subject), reason)| gaps.add(kind, subject, reason));
         }
         gaps

@@ -159,7 +159,10 @@ fn rename(text: &str, rng: &mut ChaCha8Rng) -> Option<String> {
     }
     let mut renamed = text.to_owned();
     all.iter().rev().filter(|token| token.text == name).for_each(|token| renamed.insert_str(token.end(), "Renamed"));
-    Some(renamed.replace(&format!("@param {name} "), &format!("@param {name}Renamed ")))
+    for tag in ["@param", "@return"] {
+        renamed = renamed.replace(&format!("{tag} {name} "), &format!("{tag} {name}Renamed "));
+    }
+    Some(renamed)
 }
 
 fn flip_operator(text: &str, rng: &mut ChaCha8Rng) -> Option<String> {

@@ -1,9 +1,11 @@
-//! Compares the verdicts of `bellwether check` with forge's on seeded edits: `cargo bench --bench gate -- PROJECT`.
+//! Compares the verdicts of `bellwether check` with forge's on seeded edits: `cargo bench --bench gate -- PROJECT --solc VERSION`.
 //! `BENCHMARKS.md` has the method.
 
 #![allow(clippy::disallowed_macros, reason = "a benchmark's output is not the protocol")]
 
 mod edits;
+#[path = "../../tests/support/mod.rs"]
+mod support;
 mod trial;
 
 use clap::Parser;
@@ -12,6 +14,7 @@ use std::{
     path::{Path, PathBuf},
     process::Command,
 };
+use support::{forge, shared_solc};
 use trial::Trial;
 
 /// forge's outputs, which each edit starts from.
@@ -28,8 +31,9 @@ struct Arguments {
     only: Vec<usize>,
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    #[arg(long, default_value = "forge")]
-    forge: PathBuf,
+    /// The project's version of solc.
+    #[arg(long)]
+    solc: String,
     /// The executable to measure.
     #[arg(long, default_value = env!("CARGO_BIN_EXE_bellwether"))]
     binary: PathBuf,
@@ -47,8 +51,14 @@ fn main() {
     let root = work.join("project");
     let command = |program: &Path| {
         let mut command = Command::new(program);
-        command.current_dir(&root);
+        // Loading solc from npm takes longer than most builds, so both tools use one that stays loaded.
+        command.current_dir(&root).envs(shared_solc::environment());
         command
+    };
+    let forge = || {
+        let mut forge = command(&forge::forge());
+        forge.env("FOUNDRY_SOLC", forge::solc_executable(&arguments.solc)).env("FOUNDRY_OFFLINE", "true");
+        forge
     };
     fs::create_dir_all(&work).unwrap();
     replace_folder(&arguments.project, &root);
@@ -58,8 +68,8 @@ fn main() {
     for step in ["init", "add --all", "-c user.name=Benchmark -c user.email=benchmark@example.org commit -m Base"] {
         succeed(command(Path::new("git")).args(step.split(' ')));
     }
-    succeed(command(&arguments.forge).arg("build"));
-    succeed(command(&arguments.forge).args(["test", "--fuzz-seed", "1"]));
+    succeed(forge().arg("build"));
+    succeed(forge().args(["test", "--fuzz-seed", "1"]));
     OUTPUTS.iter().for_each(|name| replace_folder(&root.join(name), &work.join(name)));
 
     let mut ratios = Vec::new();
@@ -68,8 +78,7 @@ fn main() {
         if !arguments.only.is_empty() && !arguments.only.contains(&number) {
             continue;
         }
-        let trial =
-            Trial::run(edit, command(&arguments.binary).args(["check", "--trust"]), || command(&arguments.forge));
+        let trial = Trial::run(edit, command(&arguments.binary).args(["check", "--trust"]), forge);
         OUTPUTS.iter().for_each(|name| replace_folder(&work.join(name), &root.join(name)));
         fs::write(work.join(format!("{number}.txt")), trial.outputs()).unwrap();
         let [ours, theirs] =

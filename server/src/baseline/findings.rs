@@ -8,7 +8,7 @@ use bellwether_source::{
     compile::{Build, Compiler, ContractId, SourceId, Toolchain},
     project::{Config, FileRole, Project},
 };
-use bellwether_world::harness::Harness;
+use bellwether_world::harness::{Harness, HarnessKind};
 use std::{
     cell::RefCell,
     collections::{BTreeMap, BTreeSet},
@@ -54,7 +54,7 @@ impl OldFindings {
     }
 
     /// Whether nothing differs that a finding's calls may run or read.
-    pub(crate) fn is_untouched(&self, finding: &Finding) -> bool {
+    fn is_untouched(&self, finding: &Finding) -> bool {
         let harness = &finding.harness;
         let build = &harness.build;
         let loads_code = !build.artifacts_used_by(harness.contract).is_empty();
@@ -71,7 +71,11 @@ impl OldFindings {
 
     /// The base's version of a contract in its world, if that could be set up.
     pub(crate) fn harness_of(&self, build: &Build, contract: ContractId) -> Option<Harness> {
-        let (before, programs) = self.compile(build, &[build.contract(contract).source].into())?;
+        // The planner may choose any contract as a dependency.
+        let is_planned = HarnessKind::of(build, contract) == HarnessKind::Contract;
+        let mut files = if is_planned { files_with_code(build) } else { BTreeSet::new() };
+        files.insert(build.contract(contract).source);
+        let (before, programs) = self.compile(build, &files)?;
         let contract = predecessor(&before, build, contract)?;
         let harness = Harness::with_config(before, programs, contract, &self.config).ok()?;
         harness.world.setup_failure.is_none().then_some(harness)
@@ -97,6 +101,10 @@ impl OldFindings {
         self.builds.borrow_mut().insert(files, compiled.clone());
         Some(compiled)
     }
+}
+
+fn files_with_code(build: &Build) -> BTreeSet<SourceId> {
+    build.contracts.iter().filter(|contract| contract.is_deployable()).map(|contract| contract.source).collect()
 }
 
 /// The source files of the contracts in a finding's world. A recorded test may deploy any.

@@ -28,6 +28,9 @@ impl Snapshot {
         const REMEDY: &str =
             "a copy of the project cannot be written to the temporary folder; make room, or set TMPDIR";
         let folder = tempfile::Builder::new().prefix("bellwether-").tempdir().context(REMEDY)?;
+        // The copy holds `.env`.
+        #[cfg(unix)]
+        fs::set_permissions(&folder, std::os::unix::fs::PermissionsExt::from_mode(0o700)).context(REMEDY)?;
         let top = FileIdentity::of(folder.path()).path().join("tree");
         let mut snapshot = Self { root: top.clone(), top, original_top: differences.top.clone(), _folder: folder };
         snapshot.root = snapshot.path_of(project, &project.root);

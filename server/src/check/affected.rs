@@ -13,7 +13,7 @@ use std::{collections::BTreeSet, path::Path};
 pub(super) struct Affected<'a> {
     subject: &'a Subject,
     build: &'a Build,
-    /// The edited files and their importers. Even a comment changes their bytecode's metadata.
+    /// The edited files and their importers. A comment can configure a test, or change a code hash.
     touched: BTreeSet<SourceId>,
     /// The files whose code has changed, and their importers.
     changed: BTreeSet<SourceId>,
@@ -59,12 +59,36 @@ impl<'a> Affected<'a> {
         !self.changed_in_production.is_empty()
     }
 
+    /// Whether the edits leave all production code as the base's build has it, as the rename of a variable does.
+    pub(super) fn has_same_bytecode(&self, before: &Build) -> bool {
+        let build = self.build;
+        let is_changed = |id: &ContractId| {
+            let contract = build.contract(*id);
+            self.changed_in_production.contains(&contract.source)
+                && self.subject.project.role(&build.source(contract.source).path) != FileRole::Test
+                && !contract.creation.code.is_empty()
+        };
+        let is_same = |id: &ContractId| {
+            let (file, name) = build.qualified_name(*id);
+            before
+                .find_contract(file, name)
+                .is_some_and(|old| before.contract(old).creation.code == build.contract(*id).creation.code)
+        };
+        let contracts = Vec::from_iter(build.contract_ids().filter(is_changed));
+        // An annotation is judged outside of the bytecode, and the base's build may have borrowed a package.
+        let is_only_code =
+            self.subject.edits.as_ref().is_some_and(|it| !it.affects_all && it.base.differences.unknown.is_empty())
+                && build.annotations().all.values().all(|annotation| !self.changed.contains(&annotation.source));
+        is_only_code && contracts.iter().any(|id| build.contract(*id).is_deployable()) && contracts.iter().all(is_same)
+    }
+
     /// Those of these contracts that may be affected. Planning a world is slow, so one is left out if it cannot call changed code.
     pub(super) fn candidates(&self, mut contracts: Vec<ContractId>) -> Vec<ContractId> {
         let build = self.build;
         let project = &self.subject.project;
-        if self.subject.edits.is_none() {
-            contracts.retain(|id| self.changed.contains(&build.contract(*id).source));
+        // A test that does not import a given file could fail for the edits that do not count.
+        if self.subject.edits.as_ref().is_none_or(|edits| edits.omits_sources && !edits.has_data) {
+            contracts.retain(|id| self.is_touched(*id));
             return contracts;
         }
         let mut selectors = BTreeSet::new();

@@ -38,6 +38,10 @@ impl<'a> Breakage<'a> {
         Self { setup, old, final_build: OnceCell::new(), replayed: RefCell::default() }
     }
 
+    pub(super) fn has_base(&self) -> bool {
+        self.old.is_some()
+    }
+
     /// Whether a finding fails the check.
     pub(super) fn counts(&self, finding: &Finding) -> bool {
         finding.is_serious() && !self.is_old(finding) && self.is_confirmed(finding)
@@ -73,6 +77,9 @@ impl<'a> Breakage<'a> {
 
     /// A way to the failure of an old finding that the base does not have.
     pub(super) fn new_way(&self, campaign: &Campaign, finding: &Finding) -> Option<Arc<Finding>> {
+        if self.setup.is_interrupted() {
+            return None;
+        }
         let changes = campaign.diff_report().changes;
         for way in campaign.other_ways(finding).into_iter().filter(|way| self.counts(way)) {
             let shortest = shrunk(&way, &self.setup.project.config);
@@ -85,6 +92,15 @@ impl<'a> Breakage<'a> {
             }
         }
         None
+    }
+
+    /// The new failure of a unit test, if that is in production code whose findings are suppressed or lowered.
+    pub(super) fn muted_failure<'t>(&self, test: &'t Test) -> Option<&'t Finding> {
+        let finding = test.failing.as_deref()?;
+        let is_unit_test = !test.is_invariant && test.verdict.signature.ends_with("()");
+        let is_in_test = test.location().0.path == finding.path;
+        (self.has_base() && is_unit_test && !is_in_test && !finding.is_serious() && !self.is_old(finding))
+            .then_some(finding)
     }
 
     /// Whether `vm.assume` rejects every input of a test that passes with some input on the base.

@@ -24,6 +24,8 @@ pub(super) struct Edits {
     pub(super) files: Vec<PathBuf>,
     /// The compiled files among them.
     pub(super) sources: BTreeSet<PathBuf>,
+    /// Whether other sources are edited too, and were not among the given files.
+    pub(super) omits_sources: bool,
     pub(super) has_deletions: bool,
     /// Whether tests may read an edited file that is no source.
     pub(super) has_data: bool,
@@ -42,6 +44,8 @@ impl Edits {
         let is_edited =
             |file: &&Path| base.differs(file) && (counts(file) || counts_packages && is_unknown(&base, file));
         let sources = BTreeSet::from_iter(inputs.files().into_iter().filter(is_edited).map(Path::to_owned));
+        let omits_sources =
+            !given.is_empty() && inputs.files().iter().any(|file| !sources.contains(*file) && base.differs(file));
 
         let readable = Vec::from_iter(project.readable_paths().iter().map(|path| FileIdentity::of(path)));
         let may_break_import = !inputs.are_whole() && base.may_lack_imports();
@@ -60,7 +64,7 @@ impl Edits {
                 files.push(file.clone());
             }
         }
-        Self { base: base.into(), files, sources, has_deletions, has_data, affects_all }
+        Self { base: base.into(), files, sources, omits_sources, has_deletions, has_data, affects_all }
     }
 
     /// The changed lines of a source. Empty if only its formatting or plain comments differ.

@@ -3,9 +3,10 @@
 use super::{
     affected::Affected,
     arguments::Arguments,
-    breakage::{Breakage, dead_functions},
+    breakage::Breakage,
     compile::Builder,
-    search::{BaseBuild, EarlyEnd, Search},
+    finished::Finished,
+    search::{BaseBuild, Extent, Outcome, Search},
     subject::Subject,
     unseen,
 };
@@ -18,8 +19,8 @@ use crate::{
 };
 use anyhow::{Context, Result};
 use bellwether_campaign::{Campaign, Round};
-use bellwether_fuzzer::{Event, Options};
-use bellwether_report::{Known, Report, ReportedFinding, check::CheckOutput};
+use bellwether_fuzzer::Options;
+use bellwether_report::{Report, check::CheckOutput};
 use bellwether_search::corpus::store::CorpusStore;
 use bellwether_source::compile::{Build, ContractId, Timeouts, Toolchain, cache_folder};
 use bellwether_world::harness::HarnessKind;
@@ -34,9 +35,6 @@ const MAX_TIME: Duration = Duration::from_secs(120);
 const QUIET_AFTER: u64 = 100_000;
 /// Any JSON reader represents a seed with this many hexadecimal digits exactly.
 const SEED_DIGITS: usize = 12;
-
-const STOPPED: &str = "the check stopped at the first breakage";
-const NO_TURN: &str = "the check ended before its turn; allow more `--seconds`";
 
 pub(super) fn check_all(arguments: &Arguments, subjects: &[Subject]) -> Result<CheckOutput> {
     let toolchain = Toolchain::waiting(Timeouts::default());
@@ -113,7 +111,7 @@ impl ProjectCheck<'_> {
     }
 
     fn search(&self, pass: Pass, build: &Arc<Build>, result: &mut CheckOutput) -> Result<()> {
-        let Subject { name, project, edits, .. } = self.subject;
+        let Subject { name, project, .. } = self.subject;
         let affected = Affected::of(self.subject, build);
         self.arguments.search.check_contracts(build)?;
         let asked = Options { contracts: self.arguments.search.contract.clone(), ..Options::default() };
@@ -128,17 +126,11 @@ impl ProjectCheck<'_> {
             Campaign::start_with_events(self.options(pass, build, &contracts, result.report.seed)?)?;
         // Nothing runs before the first round.
         campaign.start_round(Round::Diff, 0);
-        let mut base = None;
-        if pass != Pass::FinalTests && affected.has_production_edit() {
-            base = self.compile_base(build)?;
-            let revision = edits.as_ref().map(|edits| edits.base.name.as_str());
-            LayoutBaseline::configured(project, revision).give_to(
-                &campaign,
-                project,
-                build,
-                self.arguments.search.trust,
-            );
-        }
+        let base = if pass != Pass::FinalTests && affected.has_production_edit() {
+            self.compile_base(&campaign, build)?
+        } else {
+            None
+        };
         let started = Instant::now();
         let time = self.arguments.seconds.map_or(MAX_TIME, Duration::from_secs);
         let mut deadline = Deadline::new(Some(time), &self.setup.interrupted);
@@ -146,54 +138,36 @@ impl ProjectCheck<'_> {
         rebase(&campaign, (build, project, 1), &deadline, || {})?;
 
         let breakage = &self.breakage;
-        let mut search = Search {
+        let search = Search {
             campaign: &campaign,
             build,
             affected: &affected,
             breakage,
             deadline: &deadline,
             base,
-            base_error: None,
+            outcome: Outcome::default(),
         };
-        let mut end = search.run_tests().break_value();
-        let lacks_tests = end == Some(EarlyEnd::Time);
-        if end.is_none() && pass != Pass::FinalTests {
-            end = search.fuzz(edits.is_some()).break_value();
-            if end.is_none() && self.arguments.seconds.is_some() {
-                end = search.fuzz_on().break_value().filter(|end| *end == EarlyEnd::Breakage);
-            }
-        }
+        let outcome = search.run(match (pass, self.arguments.seconds) {
+            (Pass::FinalTests, _) => Extent::OnlyTests,
+            (_, None) => Extent::DefaultWork,
+            (_, Some(_)) => Extent::UntilDeadline,
+        });
         let elapsed = started.elapsed();
         campaign.wind_up(Deadline::WIND_UP);
-
-        let events = Vec::from_iter(events.try_iter());
-        events.iter().for_each(|event| result.report.add_event(name, event));
-        let waited = if end == Some(EarlyEnd::Breakage) { STOPPED } else { NO_TURN };
-        result.report.add_campaign(name, &campaign, &project.config.products(), elapsed, waited);
-        self.report_findings(&campaign, &mut result.report);
-        result.add_diff(name, campaign.diff_report());
-        if end.is_none() {
-            result.add_dead_functions(dead_functions(&campaign));
-            for test in campaign.tests().list.iter().filter(|test| breakage.has_lost_all_inputs(test)) {
-                let why = format!("`vm.assume` rejects every input of `{}`", test.verdict.name());
-                result.add_broken_setup(name, build, test.contract, &why);
-            }
-        }
-        if pass != Pass::Fast && !result.has_breakage() {
-            self.report_setups(build, &events, result);
-        }
-        // The user's own time replaces the search's work, but not the tests or the comparison.
-        let is_unfinished = self.arguments.seconds.is_none() || lacks_tests || search.base.is_some();
-        if end == Some(EarlyEnd::Time) && deadline.has_passed() && is_unfinished {
+        if outcome.is_cut_short {
             result.add_time_limit(name, time);
         }
-        if let Some(error) = &search.base_error {
-            result.add_unchecked_edit(name, "", &format!("behaviour is not compared: {error}"));
-        }
-        let changed = affected.changed(&campaign);
-        contracts.retain(|id| !changed.contains(id) && !affected.is_touched(*id));
-        result.omit_unaffected(name, build, &contracts, edits.as_ref().is_some_and(|edits| edits.has_data));
-        unseen::report(self.subject, build, Some(&campaign), result);
+        let finished = Finished {
+            subject: self.subject,
+            build,
+            is_final_build: pass != Pass::Fast,
+            campaign: &campaign,
+            events: events.try_iter().collect(),
+            affected: &affected,
+            breakage,
+            outcome,
+        };
+        finished.report(contracts, elapsed, result);
         Ok(())
     }
 
@@ -220,9 +194,11 @@ impl ProjectCheck<'_> {
         })
     }
 
-    /// Compiles the base beside the tests, so that a breakage does not wait for it.
-    fn compile_base(&self, build: &Arc<Build>) -> Result<Option<BaseBuild>> {
+    /// Gives the campaign the base's layouts. The diff's build is made beside the tests, so that a breakage does not wait for it.
+    fn compile_base(&self, campaign: &Campaign, build: &Arc<Build>) -> Result<Option<BaseBuild>> {
         let project = self.subject.project.clone();
+        let revision = self.subject.edits.as_ref().map(|edits| edits.base.name.as_str());
+        LayoutBaseline::configured(&project, revision).give_to(campaign, &project, build, self.arguments.search.trust);
         let Some(edits) = &self.subject.edits else { return Ok(None) };
         if project.diff_settings().enabled == Some(false) {
             return Ok(None);
@@ -235,44 +211,5 @@ impl ProjectCheck<'_> {
         let compile = move || drop(sender.send(baseline.build_for(&project, &build, || compiler)));
         std::thread::Builder::new().name("baseline".to_owned()).spawn(compile).context("cannot start a thread")?;
         Ok(Some(receiver))
-    }
-
-    /// Marks the old findings, and replaces one if the edits have opened a new way to its failure.
-    fn report_findings(&self, campaign: &Campaign, report: &mut Report) {
-        let Subject { name, project, .. } = self.subject;
-        report.suggest_recording(name, project);
-        if report.is_verbose {
-            report.add_traces(name, campaign, false);
-        }
-        report.mark_known(name, |finding| self.breakage.is_old(finding).then_some(Known::Unchanged));
-        report.findings.retain(|it| it.project != *name || !it.counts() || self.breakage.is_confirmed(&it.finding));
-        if report.found_something() || self.setup.is_interrupted() {
-            return;
-        }
-        for reported in report.findings.iter_mut().filter(|it| it.project == *name && it.finding.is_serious()) {
-            let new_way =
-                reported.copies.iter().chain([&reported.finding]).find_map(|old| self.breakage.new_way(campaign, old));
-            if let Some(finding) = new_way {
-                *reported = ReportedFinding { project: name.clone(), finding, copies: Vec::new(), known: None };
-            }
-        }
-    }
-
-    /// Reports the contracts and tests that could be set up on the base, and no longer can.
-    fn report_setups(&self, build: &Build, events: &[Event], result: &mut CheckOutput) {
-        for event in events {
-            let (contract, why) = match event {
-                Event::Worldless { contract, why, .. } => (*contract, why),
-                Event::Undeployable { harness, why, .. } => (harness.contract, why),
-                _ => continue,
-            };
-            let name = &self.subject.name;
-            if result.cannot_run(name, build, contract)
-                && !build.has_unsupported_setup(contract)
-                && self.breakage.was_set_up(build, contract)
-            {
-                result.add_broken_setup(name, build, contract, why);
-            }
-        }
     }
 }

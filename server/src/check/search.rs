@@ -44,6 +44,25 @@ pub(super) enum EarlyEnd {
     Time,
 }
 
+/// How far a search goes after the tests.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Extent {
+    OnlyTests,
+    DefaultWork,
+    UntilDeadline,
+}
+
+#[derive(Default)]
+pub(super) struct Outcome {
+    pub(super) early_end: Option<EarlyEnd>,
+    /// Whether the time ran out before work that the user expects.
+    pub(super) is_cut_short: bool,
+    /// Why the base has no build.
+    pub(super) base_error: Option<String>,
+    /// Whether the base has turned out to have the same production code, so that only the tests need to run.
+    pub(super) has_same_bytecode: bool,
+}
+
 pub(super) struct Search<'a> {
     pub(super) campaign: &'a Campaign,
     pub(super) build: &'a Arc<Build>,
@@ -52,13 +71,29 @@ pub(super) struct Search<'a> {
     pub(super) deadline: &'a Deadline,
     /// `None` once the diff has started, or if there is none.
     pub(super) base: Option<BaseBuild>,
-    /// Why the base has no build.
-    pub(super) base_error: Option<String>,
+    pub(super) outcome: Outcome,
 }
 
 impl Search<'_> {
+    pub(super) fn run(mut self, extent: Extent) -> Outcome {
+        let mut early_end = self.run_tests().break_value();
+        let has_run_tests = early_end.is_none();
+        if has_run_tests && extent != Extent::OnlyTests {
+            early_end = self.fuzz().break_value();
+        }
+        if early_end.is_none() && extent == Extent::UntilDeadline && self.fuzz_on() == Break(EarlyEnd::Breakage) {
+            early_end = Some(EarlyEnd::Breakage);
+        }
+        // The user's own time replaces the default work, but not the tests or the comparison.
+        let is_enough = extent == Extent::UntilDeadline && has_run_tests && self.base.is_none();
+        let is_cut_short = early_end == Some(EarlyEnd::Time) && self.deadline.has_passed() && !is_enough;
+        Outcome { early_end, is_cut_short, ..self.outcome }
+    }
+
     /// Runs each test once, and those that an edit may affect until they have a verdict.
-    pub(super) fn run_tests(&self) -> ControlFlow<EarlyEnd> {
+    fn run_tests(&self) -> ControlFlow<EarlyEnd> {
+        // The planning may have been cut short.
+        self.check_time()?;
         while self.round(Round::Tests(self.suites_without_verdict()), ROUND)? {}
         // Invariants and symbolic tests get their calls from the search.
         for _ in 0..INVARIANT_ROUNDS {
@@ -70,16 +105,16 @@ impl Search<'_> {
     }
 
     /// Does the default work for the changed contracts.
-    pub(super) fn fuzz(&mut self, has_base: bool) -> ControlFlow<EarlyEnd> {
+    fn fuzz(&mut self) -> ControlFlow<EarlyEnd> {
         let changed = self.affected.changed(self.campaign);
-        let least = match (has_base, self.affected.has_production_edit()) {
+        let least = match (self.breakage.has_base(), self.affected.has_production_edit()) {
             (false, _) => MIN_ROUNDS.max(ROUNDS_PER_CONTRACT * changed.len()),
             (true, true) => MIN_ROUNDS.max(changed.len() / 2),
             (true, false) => 1,
         };
         for number in 0..least.max(MAX_ROUNDS) {
             let is_open = self.is_comparison_open();
-            if number >= least && !is_open {
+            if self.outcome.has_same_bytecode || number >= least && !is_open {
                 break;
             }
             self.round(Round::Search(changed.clone()), ROUND)?;
@@ -95,7 +130,7 @@ impl Search<'_> {
     }
 
     /// Uses the rest of the time that the user has set.
-    pub(super) fn fuzz_on(&self) -> ControlFlow<EarlyEnd> {
+    fn fuzz_on(&self) -> ControlFlow<EarlyEnd> {
         let changed = self.affected.changed(self.campaign);
         while self.round(Round::Search(changed.clone()), 4 * ROUND)? {
             self.round(Round::Diff, ROUND)?;
@@ -181,8 +216,13 @@ impl Search<'_> {
                     self.check_time()?;
                     continue;
                 }
-                Err(RecvTimeoutError::Disconnected) => self.base_error = Some("internal error; report it".to_owned()),
-                Ok(Err(error)) => self.base_error = Some(format!("{error:#}")),
+                Err(RecvTimeoutError::Disconnected) => {
+                    self.outcome.base_error = Some("internal error; report it".to_owned());
+                }
+                Ok(Err(error)) => self.outcome.base_error = Some(format!("{error:#}")),
+                Ok(Ok(Some(before))) if self.affected.has_same_bytecode(&before) => {
+                    self.outcome.has_same_bytecode = true;
+                }
                 Ok(Ok(Some(before))) => self.campaign.compare(before, self.build, || ()),
                 Ok(Ok(None)) => {}
             }

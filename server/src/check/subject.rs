@@ -94,6 +94,13 @@ impl Subject {
         let files = files.iter().map(|file| FileIdentity::of(file).path().to_owned()).collect();
         let revisions = Revisions::of(arguments, &project)?;
         let inputs = BuildInputs::of(&project, trusted);
+        if let [file] = &arguments.paths[..]
+            && file.is_file()
+            && is_solidity(file)
+            && !inputs.files().iter().any(|input| FileIdentity::of(file).is(input))
+        {
+            bail!("{}: its project does not compile this file; give the project's folder", file.display());
+        }
         let mut subject = Self { name, project, inputs, files, edits: None, snapshot: None };
 
         if let Some(version) = &revisions.checked {

@@ -1,6 +1,7 @@
 //! Lists the edits that a check has not seen at work.
 
 use super::{edits::Edits, subject::Subject};
+use crate::output;
 use bellwether_campaign::Campaign;
 use bellwether_fuzzer::{BlockState, Callers};
 use bellwether_report::{FileCoverage, check::CheckOutput};
@@ -33,10 +34,19 @@ pub(super) fn report(subject: &Subject, build: &Arc<Build>, campaign: Option<&Ca
             }
         }
     }
-    for file in &edits.sources {
-        let is_unrun = project.role(file) == FileRole::Script && build.source_at(file).is_none();
-        if is_unrun && !edits.changed_lines(file, build).is_empty() {
-            add(file, "the script compiles, but nothing runs it; call it from a test");
+    for file in edits.sources.iter().filter(|file| !edits.changed_lines(file, build).is_empty()) {
+        let place = project.relative(file);
+        match (project.role(file), build.source_at(file)) {
+            (FileRole::Script, None) => {
+                result.add_unchecked_edit(name, &place, "nothing runs this script; call it from a test");
+            }
+            (FileRole::Contract, Some(_)) if base.path_of(file).is_none_or(|old| !old.exists()) => {
+                result.add_new_file(name, &place);
+            }
+            (_, None) if project.excluded(file) => {
+                output::note(&format!("note: {place} is in `exclude`, so it is only compiled"));
+            }
+            _ => {}
         }
     }
     if let Some(campaign) = campaign {

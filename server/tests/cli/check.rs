@@ -231,7 +231,9 @@ fn an_edit_that_never_ran_is_not_checked_and_new_functions_are_not_compared() {
         } }
         function peek() external pure {} }";
     let repository = Repository::of(&[("src/Capsule.sol", capsule)]);
-    repository.edit("src/Capsule.sol", "100", "1000");
+    repository.edit("src/Capsule.sol", "100", "1e2");
+    assert_says(check(&repository, "--strict"), 0, &["check passed"]);
+    repository.edit("src/Capsule.sol", "1e2", "1000");
     repository.edit("src/Capsule.sol", "peek()", "peek(bool)");
     let expected = ["edited line 4 was not reached", "not compared: Capsule.peek(bool)", "Capsule.peek() was removed"];
     assert_says(check(&repository, "--strict"), 1, &expected);

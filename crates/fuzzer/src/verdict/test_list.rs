@@ -32,7 +32,8 @@ pub struct Test {
     /// Whether it must hold after every sequence of calls.
     pub is_invariant: bool,
     pub(super) checked: Arc<CheckedCode>,
-    pub(super) failing: Option<Arc<Finding>>,
+    /// The finding that it fails with, in its own world.
+    pub failing: Option<Arc<Finding>>,
     pub(super) first_run: Option<(Arc<Harness>, Arc<Sequence>)>,
 }
 

@@ -26,7 +26,7 @@ fn a_script_that_a_test_runs() {
 fn a_script_that_nothing_runs_is_compiled() {
     let repository = Repository::of(&[("src/Jar.sol", JAR), ("script/Deploy.s.sol", SCRIPT)]);
     repository.edit("script/Deploy.s.sol", "fill(10)", "fill(11)");
-    assert_says(check(&repository, ""), 0, &["nothing runs it"]);
+    assert_says(check(&repository, ""), 0, &["nothing runs this script"]);
     repository.commit("");
     repository.edit("src/Jar.sol", "fill", "pour");
     assert_says(check(&repository, ""), 1, &["script/Deploy.s.sol does not compile"]);

@@ -104,3 +104,12 @@ fn an_initializer_that_is_closed_on_the_implementation_still_works() {
     repository.edit("src/Vault.sol", "modifier", "constructor() { initialized = true; } modifier");
     assert_says(check(&repository, ""), 0, &["check passed"]);
 }
+
+#[test]
+fn a_test_that_now_fails_at_a_suppressed_assertion() {
+    let test = "import '../src/Jar.sol'; contract JarTest { function test_top() public { new Jar().top(7); } }";
+    let jar = JAR.replace("assert(", "\n// bellwether-ignore assertion: known\nassert(");
+    let repository = Repository::of(&[("src/Jar.sol", &jar), ("test/Jar.t.sol", test)]);
+    repository.edit("src/Jar.sol", "level += n", "level += 20 * n");
+    assert_says(check(&repository, ""), 1, &["test_top"]);
+}
