@@ -1,6 +1,7 @@
 //! A project whose root holds a `foundry.toml`: its folders, its compiler and its remappings, as forge would have them.
 
 mod compilation;
+mod deny;
 mod testing;
 mod version;
 
@@ -8,7 +9,6 @@ use std::path::{Path, PathBuf};
 
 use super::{
     config::Config,
-    denied_warnings::DeniedWarnings,
     document::DocumentNode,
     environment::Environment,
     error::ProjectError,
@@ -41,7 +41,7 @@ pub(super) fn load(root: &Path, environment: &Environment) -> Result<Project, Pr
         profiles: compilation::profiles(&mut toml),
         skip: toml.items("skip").iter().filter_map(|glob| Pattern::glob(glob.text()?)).collect(),
         offline: toml.get("offline").and_then(DocumentNode::boolean).unwrap_or(false),
-        denied_warnings: DeniedWarnings::read(&toml, root),
+        denied_warnings: deny::read(&toml, root),
         config,
         ..Project::empty(root)
     };

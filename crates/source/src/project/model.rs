@@ -177,4 +177,11 @@ impl Project {
             originals: Vec::new(),
         }
     }
+
+    /// Whether a warning with this code fails the project's own build.
+    #[doc(hidden)]
+    pub fn denies_warning(&self, file: &Path, code: u64) -> bool {
+        let is_test = self.test_folders.iter().any(|folder| file.starts_with(folder));
+        self.denied_warnings.as_ref().is_some_and(|denied| denied.includes(file, code, is_test))
+    }
 }
