@@ -287,11 +287,11 @@ fn the_corpus_respects_its_memory_limit() {
         (ended.progress[0].memory, found(&ended), ended.progress[0].paths)
     };
     let (free, of_free, _) = keep(1024);
-    let bounded = keep(2);
-    assert_eq!(keep(2), bounded, "what goes is no matter of chance");
+    let bounded = keep(1);
+    assert_eq!(keep(1), bounded, "what goes is no matter of chance");
     let (bound, of_bound, paths) = bounded;
-    assert!(free > 3 << 20, "only {free} bytes: too little to show anything");
-    assert!(bound <= 2 << 20, "{bound} bytes");
+    assert!(free > 2 << 20, "only {free} bytes: too little to show anything");
+    assert!(bound <= 1 << 20, "{bound} bytes");
     assert_eq!((of_free, of_bound), (vec![("Hoard".to_owned(), 7)], vec![("Hoard".to_owned(), 7)]));
     assert!(paths > 10, "something is kept: {paths}");
 }
