@@ -76,3 +76,7 @@ pub(crate) fn folder_in_corpus(project: &Project, name: &str) -> PathBuf {
         Err(_) => folder_of_spelling(Path::new(""), Path::new(name)),
     }
 }
+
+pub(crate) fn is_solidity(file: &Path) -> bool {
+    file.extension().is_some_and(|extension| extension == "sol")
+}

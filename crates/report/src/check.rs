@@ -165,7 +165,10 @@ impl CheckOutput {
     }
 
     fn painted(&self, paint: Paint) -> String {
-        if let Some(base) = self.base.as_ref().filter(|_| !self.has_edits && !self.has_news()) {
+        if let Some(base) = &self.base
+            && !self.has_edits
+            && !self.has_news()
+        {
             return format!("check passed: no Solidity file or setting differs from {base}");
         }
         let report = &self.report;

@@ -2,11 +2,14 @@
 //! is not at hand is left out, so that nothing of the work tree stands in for it.
 
 use super::{
-    differences::{Differences, in_real_root, is_solidity},
+    differences::{Differences, in_real_root},
     packages::{Manifests, is_manifest, package_of},
     snapshot::{Opener, Snapshot},
 };
-use crate::repository::{Repository, Version};
+use crate::{
+    repository::{Repository, Version},
+    roots::is_solidity,
+};
 use anyhow::Result;
 use bellwether_source::{
     compile::{Build, BuildInputs, Compiler, wrapped_file},

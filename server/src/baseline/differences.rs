@@ -1,7 +1,10 @@
 //! [`Differences`] are the files in which a commit or the index differs from the work tree, as far as a project may read them.
 
 use super::outer;
-use crate::repository::{Repository, Version, is_inside, names, top_of};
+use crate::{
+    repository::{Repository, Version, is_inside, names, top_of},
+    roots::is_solidity,
+};
 use anyhow::{Context, Result};
 use bellwether_source::{
     compile::BuildInputs,
@@ -178,10 +181,6 @@ impl Scope {
         let mut folders = self.outer.iter().chain(&self.readable).chain([&self.root]);
         folders.any(|own| own.starts_with(folder) || folder.starts_with(own))
     }
-}
-
-pub(crate) fn is_solidity(file: &Path) -> bool {
-    file.extension().is_some_and(|extension| extension == "sol")
 }
 
 /// A project's path, with the links resolved that it shares with the root's path.

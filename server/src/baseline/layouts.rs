@@ -8,7 +8,7 @@ use bellwether_evm::code::may_be_upgraded;
 use bellwether_finding::{LAST_COMMIT, LayoutChecks};
 use bellwether_fuzzer::verdict::Skip;
 use bellwether_source::{
-    compile::{Build, Compiler, Timeouts, Toolchain, cache_folder},
+    compile::{Build, Compiler, Timeouts, Toolchain},
     project::{FileRole, Project, read_text},
 };
 use std::{
@@ -78,9 +78,8 @@ impl LayoutBaseline {
 
     /// Compiles the revision's build, and gives it to a campaign.
     pub(crate) fn give_to(&mut self, campaign: &Campaign, project: &Project, build: &Arc<Build>, trusted: bool) {
-        let (root, cache) = (project.original_root().to_owned(), cache_folder(project));
-        let compiler =
-            move || Compiler::sharing(&Toolchain::waiting(Timeouts::default()), &cache, &root, &root, trusted);
+        let owned = project.clone();
+        let compiler = move || Compiler::of_project(&Toolchain::waiting(Timeouts::default()), &owned, trusted);
         let before = self.of(project, build, trusted, compiler, |compile| compile());
         self.apply(before, campaign);
     }

@@ -12,7 +12,7 @@ mod settings;
 mod snapshot;
 
 pub(crate) use base::Base;
-pub(crate) use differences::{Differences, is_solidity};
+pub(crate) use differences::Differences;
 pub(crate) use findings::OldFindings;
 pub(crate) use layouts::LayoutBaseline;
 pub(crate) use revision::{Baseline, Texts, commit, first_error, without_via_ir};

@@ -181,13 +181,8 @@ impl Baseline {
 
     /// The job that compiles the baseline versions of `files`; `None` if they and their imports are unchanged.
     pub(super) fn job(&self, project: &Project, build: &Build, files: &BTreeSet<SourceId>) -> Option<Job> {
-        let (earlier, mut imported, mut open) =
-            (self.project(project), BTreeSet::new(), Vec::from_iter(files.iter().copied()));
-        while let Some(id) = open.pop() {
-            if imported.insert(id) {
-                open.extend(&build.source(id).imports);
-            }
-        }
+        let earlier = self.project(project);
+        let imported = BTreeSet::from_iter(files.iter().flat_map(|id| build.imported_by(*id)));
         let is_new = |it: &Source| !it.foreign && is_written(it) && !self.texts.contains_key(&it.path);
         let is_changed = |it: &Source| self.differs(it) || is_new(it) || Self::is_remapped(it, [&earlier, project]);
         if earlier.compiler == project.compiler && !imported.iter().any(|id| is_changed(build.source(*id))) {

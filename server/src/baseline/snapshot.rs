@@ -92,7 +92,9 @@ impl<'a> Writer<'a> {
         fs::create_dir_all(&self.snapshot.root)?;
         for (file, content) in files {
             let copy = self.snapshot.counterpart(file);
-            if let (Some(content), Some(folder)) = (content, copy.parent()) {
+            if let Some(content) = content
+                && let Some(folder) = copy.parent()
+            {
                 fs::create_dir_all(folder)?;
                 fs::write(&copy, content)?;
             }

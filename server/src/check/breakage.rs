@@ -81,7 +81,7 @@ impl<'a> Breakage<'a> {
             return None;
         }
         let changes = campaign.diff_report().changes;
-        for way in campaign.other_ways(finding).into_iter().filter(|way| self.counts(way)) {
+        for way in campaign.other_ways(finding, &changes).into_iter().filter(|way| self.counts(way)) {
             let shortest = shrunk(&way, &self.setup.project.config);
             if self.counts(&shortest) {
                 return Some(shortest);
@@ -130,10 +130,8 @@ impl<'a> Breakage<'a> {
 }
 
 /// The changes after which a function has only reverted, unless a comment accepts that.
-pub(super) fn dead_functions(campaign: &Campaign) -> Vec<Arc<Change>> {
-    let mut changes = campaign.diff_report().changes;
-    changes.retain(|change| change.ignored.is_none() && campaign.always_reverts(change));
-    changes
+pub(super) fn dead_functions(campaign: &Campaign, changes: &[Arc<Change>]) -> Vec<Arc<Change>> {
+    changes.iter().filter(|change| change.ignored.is_none() && campaign.always_reverts(change)).cloned().collect()
 }
 
 fn succeeds(harness: &Harness, sequence: &Sequence) -> bool {

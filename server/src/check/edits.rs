@@ -1,9 +1,6 @@
 //! [`Edits`] are the differences from the base that a build or a test of the project may notice. Finding them compiles nothing.
 
-use crate::{
-    baseline::{Base, is_solidity},
-    fuzz::hunks,
-};
+use crate::{baseline::Base, fuzz::hunks, roots::is_solidity};
 use bellwether_fuzzer::Lines;
 use bellwether_source::{
     compile::{Build, BuildInputs, NodeKind, Source},

@@ -43,10 +43,11 @@ impl Finished<'_> {
             report.add_traces(name, campaign, false);
         }
         self.judge_findings(report);
-        result.add_diff(name, campaign.diff_report());
+        let diff = campaign.diff_report();
         if self.outcome.early_end.is_none() {
-            result.add_dead_functions(dead_functions(campaign));
+            result.add_dead_functions(dead_functions(campaign, &diff.changes));
         }
+        result.add_diff(name, diff);
         if !result.has_breakage() {
             self.judge_setups(result);
             self.judge_tests(result);

@@ -204,8 +204,9 @@ impl Search<'_> {
 
     /// Whether more work may reach an edit, show its difference, or get a call through a function that has only reverted.
     fn is_comparison_open(&self) -> bool {
-        let edits = self.campaign.diff_report().edits;
-        edits.iter().any(|edit| !edit.is_conclusive && !edit.is_only_new()) || !dead_functions(self.campaign).is_empty()
+        let diff = self.campaign.diff_report();
+        diff.edits.iter().any(|edit| !edit.is_conclusive && !edit.is_only_new())
+            || !dead_functions(self.campaign, &diff.changes).is_empty()
     }
 
     /// Waits for the base's build, so that the diff starts after the same work on every machine.

@@ -6,9 +6,9 @@ use super::{
     revisions::{Revisions, is_pre_commit_without_range},
 };
 use crate::{
-    baseline::{Base, Differences, Snapshot, is_solidity},
+    baseline::{Base, Differences, Snapshot},
     output,
-    roots::{project_name, roots},
+    roots::{is_solidity, project_name, roots},
 };
 use anyhow::{Result, bail};
 use bellwether_source::{

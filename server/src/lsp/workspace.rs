@@ -6,6 +6,7 @@ use super::{
     project::build::{Enclosing, Extent},
     uri::path_of,
 };
+use crate::roots::is_solidity;
 use bellwether_source::project::{CONFIG_FILE, FileIdentity, Project};
 use bellwether_world::recording;
 use serde_json::{Value, json};
@@ -190,10 +191,6 @@ pub(super) fn is_input(path: &Path) -> bool {
     let may_configure = path.ends_with(".env") || path.extension().is_some_and(|extension| extension == "toml");
     let is_recorded = recording::is_recording(path) || path.ends_with(recording::FOLDER);
     is_solidity(path) || is_configuration(path) || may_configure || is_recorded
-}
-
-fn is_solidity(path: &Path) -> bool {
-    path.extension().is_some_and(|extension| extension == "sol")
 }
 
 /// Whether a file configures a project.

@@ -19,8 +19,7 @@ impl Campaign {
 
     /// Findings with the same failure as this one: in other worlds, through other functions, and with the calls whose
     /// behaviour has changed.
-    pub fn other_ways(&self, finding: &Finding) -> Vec<Arc<Finding>> {
-        let changes = self.diff_report().changes;
+    pub fn other_ways(&self, finding: &Finding, changes: &[Arc<Change>]) -> Vec<Arc<Finding>> {
         let sessions = self.sessions().clone();
         let mut ways = Vec::new();
         for (key, session) in sessions {
@@ -54,7 +53,7 @@ impl Campaign {
         let sessions = self.sessions().clone();
         !sessions.iter().any(|(key, session)| {
             let is_own_world = *key == harness.key();
-            is_own_world && session.call_records().0.get(&last.call).is_some_and(|record| record.succeeded > 0)
+            is_own_world && session.call_records().has_succeeded(last.call)
                 || selector.is_some_and(|selector| session.has_returned(selector, is_its_code))
         })
     }

@@ -208,7 +208,7 @@ impl CallRecords {
         self.0.entry(call).or_default().failing_runs.entry(violation).or_insert_with(|| Arc::new(sequence()));
     }
 
-    pub(crate) fn has_succeeded(&self, call: CallId) -> bool {
+    pub fn has_succeeded(&self, call: CallId) -> bool {
         self.0.get(&call).is_some_and(|record| record.succeeded > 0)
     }
 

@@ -86,7 +86,8 @@ fn a_fuzz_test_that_has_lost_all_its_inputs() {
 #[test]
 fn stack_too_deep_fails_unless_the_base_has_it_or_the_project_uses_via_ir() {
     let names = Vec::from_iter((0..18).map(|index| format!("a{index}")));
-    let (parameters, result) = (names.join(", uint "), names.join(" ^ "));
+    let parameters = names.join(", uint ");
+    let result = names.join(" ^ ");
     let repository = Repository::of(&[("src/Jar.sol", JAR)]);
     repository.write(
         "src/Mixer.sol",

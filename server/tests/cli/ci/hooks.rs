@@ -26,10 +26,9 @@ fn install_hook(folder: &Path, script: &str) {
 fn run(folder: &Path, command: &str, failure: Option<&str>) {
     let output = shell(folder, &format!("export PRE_COMMIT_HOME=\"$PWD/.git/pre-commit\"; {command} 2>&1"));
     let said = String::from_utf8_lossy(&output.stdout);
-    assert!(
-        output.status.success() == failure.is_none() && said.contains(failure.unwrap_or_default()),
-        "{command}: {said}"
-    );
+    let code = i32::from(failure.is_some());
+    assert_eq!(output.status.code(), Some(code), "{command}: {said}");
+    assert!(said.contains(failure.unwrap_or_default()), "{command}: {said}");
 }
 
 /// The hook refuses a bug under `--all`, a staged bug whose fix is not staged, and the deletion of an imported file.
