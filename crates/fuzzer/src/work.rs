@@ -2,7 +2,6 @@
 //! worker stays deterministic.
 
 use bellwether_fork::budget;
-use std::time::Duration;
 
 /// What a fuzzed transaction costs beyond its code, for generating its input and judging its result. Heuristic.
 pub(crate) const TRANSACTION: u64 = 512;
@@ -24,9 +23,4 @@ impl Meter {
     pub fn read(self, transactions: u64) -> u64 {
         budget::used() - self.0 + transactions * TRANSACTION
     }
-}
-
-/// About the CPU time that this work takes.
-pub fn cpu_time(work: u64) -> Duration {
-    Duration::from_secs_f64(work as f64 / SECOND as f64)
 }

@@ -9,7 +9,7 @@ use super::{
     task::{LEAST_WORK, Spent, Task, Work},
     waiting::Waiting,
 };
-use bellwether_fuzzer::{Session, work::cpu_time};
+use bellwether_fuzzer::Session;
 use parking_lot::{Condvar, Mutex, MutexGuard};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -373,9 +373,7 @@ impl State {
         waiting.refund(ticket.most - spent.transactions, spent.gas);
         waiting.advance_new_findings();
         if let Some(pace) = &mut waiting.pace {
-            // Time in which the thread did not run is not counted.
-            let took = spent.took.min(cpu_time(spent.work.max(spent.charge)));
-            pace.count(took, spent.has_discovered, self.threads, Instant::now());
+            pace.count(spent.took, spent.has_discovered, self.threads, Instant::now());
         }
     }
 

@@ -61,7 +61,7 @@ pub(crate) struct Spent {
     pub(super) experiments: u64,
     /// The work that its lane is charged.
     pub(super) charge: u64,
-    /// The time that it took, with any time in which other threads or slices ran instead.
+    /// The CPU time that it took.
     pub(super) took: Duration,
     /// Whether its session had new coverage or a new finding.
     pub(super) has_discovered: bool,

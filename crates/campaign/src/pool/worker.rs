@@ -20,11 +20,13 @@ use bellwether_fork::{
 use bellwether_fuzzer::{Event, Fuzzer, session::shrinks::Shrinks};
 use bellwether_source::project::EvmVersion;
 use bellwether_world::harness::Harness;
+use cpu_time::ThreadTime;
 use std::{
+    cell::Cell,
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
     thread::JoinHandle,
-    time::Instant,
+    time::Duration,
 };
 
 /// The maximum number of executors cached per thread. Each project needs an executor, plus another for contracts whose
@@ -148,7 +150,7 @@ fn run_slice(dispatcher: &Arc<Dispatcher>, executors: &mut Executors, slice: Sli
             }
         });
     }
-    let (started, last_discovery) = (Instant::now(), session.shared.last_discovery());
+    let last_discovery = session.shared.last_discovery();
     let ran = catch_unwind(AssertUnwindSafe(|| {
         let executor = executors.of(membership.id, generation, &session.harness);
         let ended = budget.run(|| (task.run(executor, ticket.grant.lane, ticket.most, &*stop), is_exhausted()));
@@ -168,9 +170,18 @@ fn run_slice(dispatcher: &Arc<Dispatcher>, executors: &mut Executors, slice: Sli
         }
     };
     let has_discovered = session.shared.last_discovery() != last_discovery;
-    let spent = Spent { took: started.elapsed(), has_discovered, ..spent };
+    let spent = Spent { took: take_cpu_time(), has_discovered, ..spent };
     let back = task.into_iter().chain(twin).chain(task::shrink(&session)).collect();
     dispatcher.give_back(&membership, back, Some((ticket, spent)));
+}
+
+/// The thread's CPU time since its last slice ended, so that a nested slice counts only once.
+fn take_cpu_time() -> Duration {
+    thread_local! {
+        static TAKEN: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+    }
+    let total = ThreadTime::now().as_duration();
+    total.saturating_sub(TAKEN.replace(total))
 }
 
 /// Reports a panic with the data to reproduce it, and returns a replacement task: a fuzzer with a new seed, or a
