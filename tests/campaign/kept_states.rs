@@ -5,6 +5,7 @@ use crate::support::{
     sandbox::Sandbox,
 };
 use alloy_primitives::{U256, keccak256};
+use bellwether_finding::Finding;
 use bellwether_fuzzer::{Options, verdict::summary};
 use bellwether_search::corpus::store::CorpusStore;
 use bellwether_source::project::Config;
@@ -47,6 +48,29 @@ impl Editor {
         self.sandbox.write("A.sol", &format!("pragma solidity ^0.8.20;\n{source}"));
         self.generation += 1;
         self.running.rebase(&mut self.sandbox, self.generation);
+    }
+
+    /// Saves an edit, and lets the planner's threads wait for a finding. They then go on, or are interrupted.
+    fn finding_before_planning(&mut self, source: &str, is_interrupted: bool) -> Arc<Finding> {
+        self.sandbox.write("A.sol", &format!("pragma solidity ^0.8.20;\n{source}"));
+        self.generation += 1;
+        let generation = self.generation;
+        let build = self.sandbox.build();
+        let campaign = &self.running.campaign;
+        let (has_found, gate) = mpsc::channel::<()>();
+        let gate = Mutex::new(gate);
+        thread::scope(|scope| {
+            let rebase = scope.spawn(move || {
+                let own = thread::current().id();
+                let stop =
+                    move || thread::current().id() != own && gate.lock().unwrap().recv().is_err() && is_interrupted;
+                campaign.rebase_until(&build, &Config::default(), generation, Arc::new(stop))
+            });
+            let finding = self.running.found();
+            drop(has_found);
+            assert_eq!(rebase.join().unwrap(), !is_interrupted);
+            finding
+        })
     }
 
     fn needs_restart(&self) -> bool {
@@ -206,28 +230,30 @@ fn an_edit_is_searched_while_worlds_are_planned_and_its_finding_outlasts_an_inte
     for is_interrupted in [false, true] {
         let mut editor = Editor::open(&lock("", ""));
         let edited = lock("", "assert(opened == 7);");
-        editor.sandbox.write("A.sol", &format!("pragma solidity ^0.8.20;\n{edited}"));
-        editor.generation += 1;
-        let build = editor.sandbox.build();
-        let campaign = &editor.running.campaign;
-        let (has_found, gate) = mpsc::channel::<()>();
-        let gate = Mutex::new(gate);
-        thread::scope(|scope| {
-            let rebase = scope.spawn(move || {
-                // The planner's threads wait for the finding.
-                let own = thread::current().id();
-                let stop =
-                    move || thread::current().id() != own && gate.lock().unwrap().recv().is_err() && is_interrupted;
-                campaign.rebase_until(&build, &Config::default(), 2, Arc::new(stop))
-            });
-            assert_eq!(editor.running.found().sequence.transactions.len(), 9);
-            drop(has_found);
-            assert_eq!(rebase.join().unwrap(), !is_interrupted);
-        });
+        assert_eq!(editor.finding_before_planning(&edited, is_interrupted).sequence.transactions.len(), 9);
         assert_eq!(editor.running.findings().len(), 1);
         editor.save(&edited);
         assert_eq!(editor.running.findings().len(), 1);
     }
+}
+
+#[test]
+fn the_tests_of_an_edit_run_while_worlds_are_planned() {
+    let source = |fee: u32| format!("contract A {{ uint public paid; function pay() external {{ paid = {fee}; }} }}");
+    let mut editor = Editor::start(Options { quiet_after: 1_500, ..until_quiet(1) });
+    editor.sandbox.write("foundry.toml", "[profile.default]\nsrc = '.'");
+    editor.sandbox.write(
+        "test/A.t.sol",
+        "pragma solidity ^0.8.20; import '../A.sol';
+        contract IdleTest { A a = new A(); function test_nothing() public view { require(a.paid() == 0); } }
+        contract PayTest { A a = new A(); function test_pay() public { a.pay(); require(a.paid() == 1); } }",
+    );
+    editor.save(&source(1));
+    assert_eq!(editor.finding_before_planning(&source(2), false).harness.compiled().name, "PayTest");
+    editor.running.wait_until_idle(editor.generation);
+    assert_eq!(editor.running.findings().len(), 1);
+    editor.save(&source(1));
+    assert!(editor.running.findings().is_empty());
 }
 
 #[test]

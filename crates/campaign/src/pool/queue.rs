@@ -83,8 +83,9 @@ impl Queue {
         });
     }
 
-    /// Lets one task of the new generation run during the rebase.
+    /// Lets a task of the new generation run during the rebase. This ends a hold, since the old tasks are parked.
     pub(crate) fn start_early(&self, task: Task) {
+        self.set_held(false);
         self.change(|waiting| {
             waiting.restart();
             waiting.push(task);

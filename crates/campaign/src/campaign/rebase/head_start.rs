@@ -1,5 +1,6 @@
-//! In an editor, the best world of the edited code is searched while all other worlds are still planned. Its early session then
-//! goes through the rebase like any other, and normally continues unchanged.
+//! In an editor, the best world of the edited code is searched while all other worlds are still planned, and the test contract
+//! with the most tests of the edit runs. These early sessions then go through the rebase like any other, and normally continue
+//! unchanged.
 
 use super::{lineage::Lineage, turn::Rebase};
 use crate::pool::task;
@@ -8,30 +9,58 @@ use bellwether_world::harness::{Harness, HarnessKind};
 use std::sync::Arc;
 
 impl Rebase<'_> {
-    /// Stops the work on the old build, and starts an early session. `None` if no world suits, and nothing was stopped.
-    pub(super) fn head_start(&mut self) -> Option<Arc<Session>> {
-        let before = self.best_edited_world()?;
-        let harness = Arc::new(self.on_new_build(&before.harness)?);
+    /// Stops the work on the old build, and starts the early sessions. If there are none, nothing was stopped.
+    pub(super) fn head_start(&mut self) -> Vec<Arc<Session>> {
+        let mut early = Vec::new();
+        if let Some(world) = self.best_edited_world() {
+            self.start_early(&world, &mut early);
+        }
+        // The search of a new check does not wait for tests.
+        if !early.iter().any(|session| session.has_open_check())
+            && let Some(suite) = self.most_affected_suite()
+        {
+            self.start_early(&suite, &mut early);
+        }
+        early
+    }
+
+    /// Pauses the early sessions, and puts them in the place of those that they have replaced.
+    pub(super) fn end_head_start(&mut self, early: Vec<Arc<Session>>) {
+        if !early.is_empty() {
+            self.campaign.queue.recall();
+        }
+        for session in early {
+            self.shown.extend(session.findings());
+            self.campaign.sessions().insert(session.harness.key(), session);
+        }
+    }
+
+    /// Starts the successor of a session, if its code has changed.
+    fn start_early(&mut self, before: &Arc<Session>, early: &mut Vec<Arc<Session>>) {
+        let Some(harness) = self.on_new_build(&before.harness).map(Arc::new) else { return };
         let lineage = self.lineage(&harness.key(), Some(before.clone()), &harness);
         if !matches!(lineage, Lineage::Changed(_)) {
-            return None;
+            return;
         }
         let queue = &self.campaign.queue;
-        queue.begin(self.generation);
+        if early.is_empty() {
+            queue.begin(self.generation);
+        }
         let session = self.session(harness, lineage);
         if before.has_other_world() {
             session.set_has_other_world();
         }
         self.campaign.pool.bring_to_foreground();
         queue.start_early(task::fuzzer(&session));
-        Some(session)
+        early.push(session);
     }
 
-    /// Pauses the early session, and puts it in the place of the one that it has replaced.
-    pub(super) fn end_head_start(&mut self, session: Arc<Session>) {
-        self.campaign.queue.recall();
-        self.shown.extend(session.findings());
-        self.campaign.sessions().insert(session.harness.key(), session);
+    /// The test contract with the most tests that ran the edited code.
+    fn most_affected_suite(&mut self) -> Option<Arc<Session>> {
+        let sessions = self.campaign.sessions().clone();
+        let suites = sessions.into_values().filter(|session| session.harness.kind() == HarnessKind::Test);
+        let counted = suites.map(|suite| (self.edited_code(&suite.harness).affected_tests(&suite), suite));
+        counted.filter(|(tests, _)| *tests > 0).max_by_key(|(tests, _)| *tests).map(|(_, suite)| suite)
     }
 
     /// Of the worlds of production contracts with changed code, the one that has covered most. A test's world wins a tie.

@@ -5,7 +5,7 @@
 //!
 //! Sessions that the last change ended are kept as retired sessions: if the next change undoes it, they continue.
 //!
-//! In an editor, one world gets a head start (`head_start.rs`).
+//! In an editor, one world and one test contract get a head start (`head_start.rs`).
 //!
 //! The findings that the edit may affect are replayed and reported before their fuzzer runs, and the others right after the
 //! fuzzers have started (`postponed.rs`). Slow replays and duplicates are left to the workers: if several worlds found
@@ -113,13 +113,13 @@ impl Rebase<'_> {
         let campaign = self.campaign;
         let recomputed = campaign.recomputed_findings();
         let mut hold = None;
-        let mut early = None;
+        let mut early = Vec::new();
         if campaign.keeps_states && self.options.executions.is_none() {
             // Work on the old build would compete with the planning.
             let held = campaign.queue.hold();
             early = self.head_start();
             // The search of the last edit goes on, since this build may only add files from the background.
-            if early.is_none() && !campaign.is_searching_edit() {
+            if early.is_empty() && !campaign.is_searching_edit() {
                 hold = Some(held);
             }
             self.planning.turns = Some(campaign.queue.turns(campaign.is_hurried.clone()));
@@ -130,9 +130,7 @@ impl Rebase<'_> {
 
         // Records the tests that pass on the old build.
         campaign.tests();
-        if let Some(session) = early {
-            self.end_head_start(session);
-        }
+        self.end_head_start(early);
         if self.lacks_plan_of_session(&planned, &recordings) {
             self.replay_postponed(&Sessions::new());
             return false;

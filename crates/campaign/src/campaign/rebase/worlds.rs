@@ -119,7 +119,9 @@ impl Rebase<'_> {
         }
         let mut affected = Vec::new();
         for suite in suites.iter().filter(|suite| suite.members_made_by_setup().any(|made| made == id)) {
-            let Some(before) = self.campaign.sessions().get(&suite.key()).cloned() else { continue };
+            // An early session has already ended the one of the old build.
+            let ended = self.ended.get(&suite.key()).cloned();
+            let Some(before) = ended.or_else(|| self.campaign.sessions().get(&suite.key()).cloned()) else { continue };
             if before.harness.programs.agree_on(&self.programs, self.programs.id(id, Stage::Runtime)) {
                 continue;
             }
