@@ -28,6 +28,11 @@ impl Assertion {
         self.with_statement(text, &format!("assert({}); ", self.condition))
     }
 
+    /// The same assertion, made to hold, so that its search does not end early.
+    pub(crate) fn insert_holding_into(&self, text: &str) -> String {
+        self.with_statement(text, &format!("assert(({}) || block.chainid != 0); ", self.condition))
+    }
+
     /// Puts a statement at the start of its line, so that no line moves.
     pub(crate) fn with_statement(&self, text: &str, statement: &str) -> String {
         let mut lines = Vec::from_iter(text.split_inclusive('\n').map(str::to_owned));
@@ -54,15 +59,24 @@ pub(crate) fn run(arguments: &Arguments, copy: &ProjectCopy, work: &Path, list: 
     for assertion in plants.iter().take(BROKEN_LINES) {
         editor.break_line(assertion);
     }
+    let profile = arguments.perf.then(|| editor.profile_search(&plants[0], &work.join("perf.data")));
     let (memory, log) = editor.close();
     print(format!("server's peak memory: {:.0} MiB", memory.most));
     fs::write(work.join("server.log"), &log).unwrap();
 
     // Every second save restores the original text.
     let saves = Vec::from_iter(AfterBuild::of_saves(&log).step_by(2));
-    let (with_assertion, with_revert) = saves.split_at(times.len());
+    let (with_assertion, later) = saves.split_at(times.len());
+    let (with_revert, profiled) = later.split_at(BROKEN_LINES);
     print(format!("first transaction: {}", sorted(with_assertion.iter().map(AfterBuild::first_transaction))));
     print(format!("failing test: {}", sorted(with_revert.iter().map(AfterBuild::failing_test))));
+    if let Some(profile) = profile {
+        print(format!("perf: {}", profile.shares(LIMITS[1].min(profile.length())).unwrap()));
+        let mut timelines = profiled[0].shares().rev();
+        if let Some((timeline, sampled)) = timelines.find_map(|(time, fields)| Some((fields, profile.shares(time)?))) {
+            print(format!("timeline: {timeline}\nperf: {sampled}"));
+        }
+    }
     let mut restarted = Editor::start(copy, arguments);
     print(format!("after a restart: {}", restarted.test_verdicts(&LIMITS)));
     restarted.close();

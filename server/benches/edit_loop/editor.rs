@@ -8,6 +8,7 @@ use crate::{
     edits::Edit,
     mutants::Mutant,
     process::{Memory, own_time},
+    profile::{Profile, Recording},
 };
 use serde_json::{Value, json};
 use std::{
@@ -19,6 +20,8 @@ use std::{
 const LIMIT: Duration = Duration::from_secs(10);
 /// How long a change of behaviour is waited for after the build.
 const DIFF_LIMIT: Duration = Duration::from_secs(10);
+/// The CPU time that is sampled after a save. It should include the end of the edit's search, which the timeline logs.
+const PROFILED_TIME: Duration = Duration::from_secs(45);
 /// Between two readings of the server's CPU time.
 const POLL: Duration = Duration::from_millis(50);
 /// Between two edits. The status is sent once a second.
@@ -56,18 +59,28 @@ impl<'a> Editor<'a> {
         Self { client, copy }
     }
 
-    /// How many tests have a verdict at each of these times after the start.
+    /// The server's CPU time until the first test has a verdict, and how many have one at each of these times.
     pub(crate) fn test_verdicts(&mut self, times: &[Duration]) -> String {
-        let started = Instant::now();
-        let mut counts = Vec::new();
+        let mut parts = Vec::new();
+        let mut first = None;
         for &time in times {
-            std::thread::sleep(time.saturating_sub(started.elapsed()));
-            let answer = self.client.request("bellwether/tests", json!({}));
-            let tests = answer["tests"].as_array().unwrap();
-            let decided = tests.iter().filter(|test| test["state"] != "pending").count();
-            counts.push(format!("{decided} of {} tests have a verdict after {time:?}", tests.len()));
+            loop {
+                let answer = self.client.request("bellwether/tests", json!({}));
+                let tests = answer["tests"].as_array().unwrap();
+                let decided = tests.iter().filter(|test| test["state"] != "pending").count();
+                let spent = own_time(self.client.id());
+                if decided > 0 {
+                    first.get_or_insert(spent);
+                }
+                if spent >= time || decided > 0 && self.client.statuses.last().is_some_and(|it| it["state"] == "quiet")
+                {
+                    parts.push(format!("{decided} of {} after {time:?}", tests.len()));
+                    break;
+                }
+                std::thread::sleep(2 * POLL);
+            }
         }
-        counts.join(", ")
+        format!("the first verdict after {first:.2?}, {}", parts.join(", "))
     }
 
     /// Saves a revert on the line of an assertion, then the original text.
@@ -80,6 +93,30 @@ impl<'a> Editor<'a> {
             self.client.next_build();
             self.wait_for_compilers();
         }
+    }
+
+    /// Saves an assertion that holds, and samples the server from its build on. Then saves the original text.
+    pub(crate) fn profile_search(&mut self, assertion: &Assertion, file: &Path) -> Profile {
+        let client = &mut self.client;
+        let path = self.copy.root.join(&assertion.file);
+        let original = client.open(&path);
+        client.skip_builds();
+        save(client, &path, &assertion.insert_holding_into(&original));
+        client.next_build();
+        let recording = Recording::start(client.id(), file);
+        let at_build = own_time(client.id());
+        let earlier_statuses = client.statuses.len();
+        while own_time(client.id()) - at_build < PROFILED_TIME
+            && client.statuses[earlier_statuses..].last().is_none_or(|status| status["state"] != "quiet")
+        {
+            std::thread::sleep(POLL);
+            client.discard_unread();
+        }
+        let profile = recording.end();
+        save(client, &path, &original);
+        client.next_build();
+        self.wait_for_compilers();
+        profile
     }
 
     fn wait_for_compilers(&mut self) {

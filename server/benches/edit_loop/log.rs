@@ -33,6 +33,11 @@ impl<'a> AfterBuild<'a> {
         cpu_time(self.0.split_once("first transaction")?.1)?.checked_sub(cpu_time(self.0)?)
     }
 
+    /// Each line that divides the CPU time since the build, with that time.
+    pub(crate) fn shares(&self) -> impl DoubleEndedIterator<Item = (Duration, &'a str)> {
+        self.0.lines().filter_map(|line| Some((cpu_time(line)?, line.split_once("timeline shares ")?.1)))
+    }
+
     /// The CPU time until a test fails that did not before.
     pub(crate) fn failing_test(&self) -> Option<Duration> {
         cpu_time(self.0.split_once("until=failing-test")?.1.split_once("timeline shares")?.1)

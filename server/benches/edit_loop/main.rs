@@ -14,6 +14,7 @@ mod mutants;
 mod oracles;
 #[allow(dead_code, reason = "shared with another benchmark")]
 mod process;
+mod profile;
 mod saves;
 mod sites;
 #[path = "../../tests/support/mod.rs"]
@@ -48,6 +49,9 @@ struct Arguments {
     /// With `--assertions`: the most assertions to save.
     #[arg(long, default_value_t = 10)]
     plants: usize,
+    /// With `--assertions`: also save an assertion that holds, and divide the time after it with `perf`.
+    #[arg(long, requires = "assertions")]
+    perf: bool,
     /// Measure the behaviour diff on this many mutants.
     #[arg(long)]
     mutants: Option<usize>,
