@@ -13,7 +13,7 @@ use crate::{
 use serde_json::{Value, json};
 use std::{
     path::Path,
-    time::{Duration, Instant},
+    time::{Duration, Instant, SystemTime},
 };
 
 /// How long a squiggle is waited for, beyond the compiler's time.
@@ -100,10 +100,13 @@ impl<'a> Editor<'a> {
         let client = &mut self.client;
         let path = self.copy.root.join(&assertion.file);
         let original = client.open(&path);
+        // A build starts new workers, which perf would miss if it attached at the same time.
+        let recording = Recording::start(client.id(), file);
+        std::thread::sleep(PAUSE);
         client.skip_builds();
         save(client, &path, &assertion.insert_holding_into(&original));
         client.next_build();
-        let recording = Recording::start(client.id(), file);
+        let built = SystemTime::now();
         let at_build = own_time(client.id());
         let earlier_statuses = client.statuses.len();
         while own_time(client.id()) - at_build < PROFILED_TIME
@@ -112,7 +115,7 @@ impl<'a> Editor<'a> {
             std::thread::sleep(POLL);
             client.discard_unread();
         }
-        let profile = recording.end();
+        let profile = recording.end(built);
         save(client, &path, &original);
         client.next_build();
         self.wait_for_compilers();

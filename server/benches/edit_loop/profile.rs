@@ -5,7 +5,7 @@ use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
-    time::Duration,
+    time::{Duration, SystemTime},
 };
 
 /// The CPU time between two samples.
@@ -35,6 +35,7 @@ const KINDS: [(&str, &str); 17] = [
 
 pub(crate) struct Recording {
     perf: Child,
+    process: u32,
     file: PathBuf,
 }
 
@@ -44,20 +45,23 @@ pub(crate) struct Profile(Vec<&'static str>);
 impl Recording {
     pub(crate) fn start(process: u32, file: &Path) -> Self {
         let mut perf = Command::new("perf");
-        perf.args(["record", "--quiet", "--no-buildid", "-e", "cpu-clock", "-g"]);
+        perf.args(["record", "--quiet", "--no-buildid", "-e", "cpu-clock", "-g", "-k", "realtime"]);
         perf.args(["-c", &PERIOD.as_nanos().to_string(), "-p", &process.to_string(), "-o"]).arg(file);
         // It records until `cat` has read to the end of its input.
         let perf = perf.args(["--", "cat"]).stdin(Stdio::piped()).spawn().expect("--perf needs perf on PATH");
-        Self { perf, file: file.to_owned() }
+        Self { perf, process, file: file.to_owned() }
     }
 
-    pub(crate) fn end(mut self) -> Profile {
+    /// The samples from `start` on, without those of compilers.
+    pub(crate) fn end(mut self, start: SystemTime) -> Profile {
         drop(self.perf.stdin.take());
         self.perf.wait().unwrap();
-        let output = Command::new("perf").args(["script", "-F", "comm,ip,sym", "-i"]).arg(&self.file).output().unwrap();
+        let start = start.duration_since(SystemTime::UNIX_EPOCH).unwrap().as_secs_f64();
+        let mut script = Command::new("perf");
+        script.args(["script", "-F", "ip,sym", "--pid", &self.process.to_string()]);
+        let output = script.args(["--time", &format!("{start:.6},"), "-i"]).arg(&self.file).output().unwrap();
         let text = String::from_utf8_lossy(&output.stdout);
-        let is_of_server = |stack: &&str| !stack.trim().is_empty() && !stack.trim_start().starts_with("node");
-        Profile(text.split("\n\n").filter(is_of_server).map(kind_of).collect())
+        Profile(text.split("\n\n").filter(|stack| !stack.trim().is_empty()).map(kind_of).collect())
     }
 }
 
