@@ -80,7 +80,8 @@ impl<'a> Editor<'a> {
                 std::thread::sleep(2 * POLL);
             }
         }
-        format!("the first verdict after {first:.2?}, {}", parts.join(", "))
+        let first = first.map_or("no verdict".to_owned(), |time| format!("the first verdict after {time:.2?}"));
+        format!("{first}, {}", parts.join(", "))
     }
 
     /// Saves a revert on the line of an assertion, then the original text.

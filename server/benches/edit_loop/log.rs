@@ -38,9 +38,12 @@ impl<'a> AfterBuild<'a> {
         self.0.lines().filter_map(|line| Some((cpu_time(line)?, line.split_once("timeline shares ")?.1)))
     }
 
-    /// The CPU time until a test fails that did not before.
+    /// The CPU time until a test fails that did not before. If tests were compiled later, it counts from their build.
     pub(crate) fn failing_test(&self) -> Option<Duration> {
-        cpu_time(self.0.split_once("until=failing-test")?.1.split_once("timeline shares")?.1)
+        let (before, after) = self.0.split_once("until=failing-test")?;
+        let since_first_build = cpu_time(after.split_once("timeline shares")?.1)?;
+        let last_build = before.rsplit(": compiled project").next()?;
+        Some(since_first_build.saturating_sub(cpu_time(last_build)? - cpu_time(self.0)?))
     }
 }
 
