@@ -72,6 +72,25 @@ fn the_base_borrows_no_updated_package() {
 }
 
 #[test]
+fn a_deleted_lock_file_is_compared_with_the_installed_package() {
+    let repository = Repository::of(&[
+        (".gitignore", "node_modules"),
+        ("foundry.toml", "[profile.default]\nlibs = ['node_modules']"),
+        ("package-lock.json", "\u{feff}{\"packages\":{\"node_modules/cuts\":{\"version\":\"1.0.0\"}}}"),
+        ("node_modules/cuts/package.json", r#"{ "version": "1.0.0" }"#),
+        ("node_modules/cuts/Cut.sol", "contract Cut { uint public rate; }"),
+        (
+            "src/Till.sol",
+            "import 'cuts/Cut.sol'; contract Till is Cut { function set(uint to) external { rate = to; } }",
+        ),
+    ]);
+    repository.git("rm --quiet package-lock.json");
+    assert_says(check(&repository, "--strict"), 0, &["no Solidity file or setting differs"]);
+    repository.edit("node_modules/cuts/package.json", "1.0.0", "2.0.0");
+    assert_says(check(&repository, "--strict"), 1, &["not checked: node_modules/cuts"]);
+}
+
+#[test]
 fn a_function_that_now_always_reverts_fails_unless_that_is_accepted() {
     let dial = "contract Dial { uint public at;\nfunction turn(uint8 to) external { require(to < 9); at = to; } }";
     let repository = Repository::of(&[("src/Dial.sol", dial)]);
