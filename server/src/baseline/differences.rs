@@ -17,6 +17,8 @@ use std::{
 
 /// The files of a library that decide how its imports resolve.
 const LIBRARY_SETTINGS: [&str; 3] = ["foundry.toml", "remappings.txt", "package.json"];
+/// A project's output folders start with its tool's artifacts and cache.
+const OWN_OUTPUTS: usize = 2;
 const LFS_POINTER: &str = "version https://git-lfs";
 
 /// All paths start with `top`.
@@ -163,11 +165,16 @@ impl Scope {
 
     fn has_file(&self, file: &Path) -> bool {
         let is_in = |folders: &[PathBuf]| folders.iter().any(|folder| file.starts_with(folder));
-        if is_in(&self.outputs) {
+        // Only the project's own tool rebuilds its output. Another tool's may be committed for the tests to read.
+        let (rebuilt, of_other_tools) = self.outputs.split_at(OWN_OUTPUTS.min(self.outputs.len()));
+        if is_in(rebuilt) {
             return false;
         }
         if is_in(&self.readable) {
             return true;
+        }
+        if is_in(of_other_tools) {
+            return false;
         }
         if is_solidity(file) || LIBRARY_SETTINGS.iter().any(|name| file.ends_with(name)) {
             return self.lacks_import || file.parent().is_some_and(|folder| self.has_part_of(folder));

@@ -48,6 +48,22 @@ fn data_that_a_test_or_its_setup_reads() {
 }
 
 #[test]
+fn a_committed_artifact_of_another_tool() {
+    let settings = "[profile.default]\nfs_permissions = [{ access = 'read', path = '.' }]";
+    let members = "IJar jar; function setUp() public { jar = IJar(vm.deployCode('artifacts/Jar.json')); }
+        function test_level() public { require(jar.level() == 7); }";
+    // Its code returns 7 for every call.
+    let artifact = r#"{ "abi": [], "bytecode": "0x69600760005260206000f3600052600a6016f3" }"#;
+    let repository = with_test(members, &[("foundry.toml", settings), ("artifacts/Jar.json", artifact)]);
+    repository.write("out/Jar.json", artifact);
+    assert_says(check(&repository, "--trust"), 0, &["no Solidity file or setting differs"]);
+    repository.edit("artifacts/Jar.json", "6007", "6008");
+    assert_says(check(&repository, "--trust"), 1, &["test_level"]);
+    repository.edit("artifacts/Jar.json", " }", "");
+    assert_says(check(&repository, "--trust"), 1, &["JarTest"]);
+}
+
+#[test]
 fn a_contract_that_a_test_deploys_by_name() {
     let members = "function test_empty() public { require(IJar(vm.deployCode('Jar.sol:Jar')).level() == 0); }";
     let repository = with_test(members, &[]);
