@@ -44,16 +44,19 @@ impl Editor {
         self.running.wait_until_idle(self.generation);
     }
 
-    fn rebase(&mut self, source: &str) {
+    fn write(&mut self, source: &str) {
         self.sandbox.write("A.sol", &format!("pragma solidity ^0.8.20;\n{source}"));
         self.generation += 1;
+    }
+
+    fn rebase(&mut self, source: &str) {
+        self.write(source);
         self.running.rebase(&mut self.sandbox, self.generation);
     }
 
     /// Saves an edit, and lets the planner's threads wait for a finding. They then go on, or are interrupted.
     fn finding_before_planning(&mut self, source: &str, is_interrupted: bool) -> Arc<Finding> {
-        self.sandbox.write("A.sol", &format!("pragma solidity ^0.8.20;\n{source}"));
-        self.generation += 1;
+        self.write(source);
         let generation = self.generation;
         let build = self.sandbox.build();
         let campaign = &self.running.campaign;

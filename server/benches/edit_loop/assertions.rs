@@ -56,7 +56,8 @@ pub(crate) fn run(arguments: &Arguments, copy: &ProjectCopy, work: &Path, list: 
         let count = times.iter().flatten().filter(|time| **time <= limit).count();
         print(format!("underlined within {limit:?} of CPU time: {count} of {}", times.len()));
     }
-    for assertion in plants.iter().take(BROKEN_LINES) {
+    let broken_lines = &plants[..BROKEN_LINES.min(plants.len()).min(arguments.plants)];
+    for assertion in broken_lines {
         editor.break_line(assertion);
     }
     let profile = arguments.perf.then(|| editor.profile_search(&plants[0], &work.join("perf.data")));
@@ -67,7 +68,7 @@ pub(crate) fn run(arguments: &Arguments, copy: &ProjectCopy, work: &Path, list: 
     // Every second save restores the original text.
     let saves = Vec::from_iter(AfterBuild::of_saves(&log).step_by(2));
     let (with_assertion, later) = saves.split_at(times.len());
-    let (with_revert, profiled) = later.split_at(BROKEN_LINES);
+    let (with_revert, profiled) = later.split_at(broken_lines.len());
     print(format!("first transaction: {}", sorted(with_assertion.iter().map(AfterBuild::first_transaction))));
     print(format!("failing test: {}", sorted(with_revert.iter().map(AfterBuild::failing_test))));
     if let Some(profile) = profile {

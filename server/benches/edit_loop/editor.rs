@@ -21,7 +21,7 @@ const LIMIT: Duration = Duration::from_secs(10);
 /// How long a change of behaviour is waited for after the build.
 const DIFF_LIMIT: Duration = Duration::from_secs(10);
 /// The CPU time that is sampled after a save. It should include the end of the edit's search, which the timeline logs.
-const PROFILED_TIME: Duration = Duration::from_secs(45);
+const PROFILED_TIME: Duration = Duration::from_secs(90);
 /// Between two readings of the server's CPU time.
 const POLL: Duration = Duration::from_millis(50);
 /// Between two edits. The status is sent once a second.
@@ -33,6 +33,14 @@ pub(crate) struct Callback {
     pub(crate) shown: Option<Duration>,
     /// The lenses of the behaviour diff.
     pub(crate) text: String,
+}
+
+/// The moment when a save was built.
+struct Built {
+    at: SystemTime,
+    cpu: Duration,
+    /// The number of statuses until then.
+    statuses: usize,
 }
 
 pub(crate) struct Editor<'a> {
@@ -72,8 +80,7 @@ impl<'a> Editor<'a> {
                 if decided > 0 {
                     first.get_or_insert(spent);
                 }
-                if spent >= time || decided > 0 && self.client.statuses.last().is_some_and(|it| it["state"] == "quiet")
-                {
+                if spent >= time || !tests.is_empty() && self.is_idle_since(0) {
                     parts.push(format!("{decided} of {} after {time:?}", tests.len()));
                     break;
                 }
@@ -89,38 +96,44 @@ impl<'a> Editor<'a> {
         let path = self.copy.root.join(&assertion.file);
         let original = self.client.open(&path);
         for text in [assertion.with_statement(&original, "require(msg.data.length == 1); "), original] {
-            self.client.skip_builds();
-            save(&mut self.client, &path, &text);
-            self.client.next_build();
+            self.save_and_build(&path, &text);
             self.wait_for_compilers();
         }
     }
 
     /// Saves an assertion that holds, and samples the server from its build on. Then saves the original text.
     pub(crate) fn profile_search(&mut self, assertion: &Assertion, file: &Path) -> Profile {
-        let client = &mut self.client;
         let path = self.copy.root.join(&assertion.file);
-        let original = client.open(&path);
+        let original = self.client.open(&path);
         // A build starts new workers, which perf would miss if it attached at the same time.
-        let recording = Recording::start(client.id(), file);
+        let recording = Recording::start(self.client.id(), file);
         std::thread::sleep(PAUSE);
-        client.skip_builds();
-        save(client, &path, &assertion.insert_holding_into(&original));
-        client.next_build();
-        let built = SystemTime::now();
-        let at_build = own_time(client.id());
-        let earlier_statuses = client.statuses.len();
-        while own_time(client.id()) - at_build < PROFILED_TIME
-            && client.statuses[earlier_statuses..].last().is_none_or(|status| status["state"] != "quiet")
-        {
+        let built = self.save_and_build(&path, &assertion.insert_holding_into(&original));
+        while self.time_since(&built) < PROFILED_TIME && !self.is_idle_since(built.statuses) {
             std::thread::sleep(POLL);
-            client.discard_unread();
+            self.client.discard_unread();
         }
-        let profile = recording.end(built);
-        save(client, &path, &original);
-        client.next_build();
+        let profile = recording.end(built.at);
+        self.save_and_build(&path, &original);
         self.wait_for_compilers();
         profile
+    }
+
+    fn save_and_build(&mut self, path: &Path, text: &str) -> Built {
+        self.client.skip_builds();
+        save(&mut self.client, path, text);
+        self.client.next_build();
+        Built { at: SystemTime::now(), cpu: own_time(self.client.id()), statuses: self.client.statuses.len() }
+    }
+
+    /// The server's CPU time, without its compilers.
+    fn time_since(&self, built: &Built) -> Duration {
+        own_time(self.client.id()) - built.cpu
+    }
+
+    /// Whether the last status says that the server is idle, if it came after this many others.
+    fn is_idle_since(&self, statuses: usize) -> bool {
+        self.client.statuses[statuses..].last().is_some_and(|status| status["state"] == "quiet")
     }
 
     fn wait_for_compilers(&mut self) {
@@ -151,28 +164,23 @@ impl<'a> Editor<'a> {
     /// Saves an assertion, then the original text. Returns the server's CPU time from the build to the squiggle, without its
     /// compilers. `None` if that exceeds `limit`, or the server goes idle first.
     pub(crate) fn try_assertion(&mut self, assertion: &Assertion, limit: Duration) -> Option<Duration> {
-        let (client, path) = (&mut self.client, self.copy.root.join(&assertion.file));
-        let original = client.open(&path);
+        let path = self.copy.root.join(&assertion.file);
+        let original = self.client.open(&path);
         let is_it = |shown: &Value| {
             shown["code"] == "assertion"
                 && shown["range"]["start"]["line"] == assertion.line - 1
                 && shown["severity"].as_u64() <= Some(2)
         };
-        client.skip_builds();
-        save(client, &path, &assertion.insert_into(&original));
-        client.next_build();
-        let (at_build, earlier_statuses) = (own_time(client.id()), client.statuses.len());
+        let built = self.save_and_build(&path, &assertion.insert_into(&original));
         let shown = loop {
-            let is_shown = client.diagnostics_within(&path, POLL, |all| all.iter().any(is_it).then_some(())).is_some();
-            let spent = own_time(client.id()) - at_build;
-            let is_idle = client.statuses[earlier_statuses..].last().is_some_and(|status| status["state"] == "quiet");
-            if is_shown || is_idle || spent > limit {
+            let has_it = |all: &[Value]| all.iter().any(is_it).then_some(());
+            let is_shown = self.client.diagnostics_within(&path, POLL, has_it).is_some();
+            let spent = self.time_since(&built);
+            if is_shown || self.is_idle_since(built.statuses) || spent > limit {
                 break (is_shown && spent <= limit).then_some(spent);
             }
         };
-        client.skip_builds();
-        save(client, &path, &original);
-        client.next_build();
+        self.save_and_build(&path, &original);
         self.wait_for_compilers();
         shown
     }

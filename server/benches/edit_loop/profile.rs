@@ -11,8 +11,9 @@ use std::{
 /// The CPU time between two samples.
 const PERIOD: Duration = Duration::from_millis(5);
 
-/// Parts of symbols, with the timeline's name for their kind of work. The innermost one in a stack counts. The timeline
-/// divides `search` into `edit` and `other`, and `experiments` into that and `findings`, which stacks do not show.
+/// Parts of symbols, with the timeline's name for their kind of work. The innermost one in a stack counts, but
+/// `search` loses to any other kind. The timeline divides `search` into `edit` and `other`, and `experiments` into that and
+/// `findings`, which stacks do not show.
 const KINDS: [(&str, &str); 17] = [
     ("stages::confirm_states", "replay"),
     ("stages::migrate", "replay"),

@@ -92,6 +92,7 @@ fn main() {
         ratios.push(trial.time_ratio);
         breaches += usize::from(!breach.is_empty());
     }
+    assert!(!ratios.is_empty(), "--only matches no edit; their numbers are below {}", edits.len());
     ratios.sort_by(f64::total_cmp);
     println!("{breaches} breaches in {} edits; median time {:.2} of forge's", ratios.len(), ratios[ratios.len() / 2]);
 }

@@ -17,8 +17,6 @@ use std::{
 
 /// The files of a library that decide how its imports resolve.
 const LIBRARY_SETTINGS: [&str; 3] = ["foundry.toml", "remappings.txt", "package.json"];
-/// A project's output folders start with its tool's artifacts and cache.
-const OWN_OUTPUTS: usize = 2;
 const LFS_POINTER: &str = "version https://git-lfs";
 
 /// All paths start with `top`.
@@ -139,6 +137,7 @@ struct Scope {
     root: PathBuf,
     libraries: Vec<PathBuf>,
     outputs: Vec<PathBuf>,
+    own_outputs: Vec<PathBuf>,
     readable: Vec<PathBuf>,
     /// The folders outside of the root that it imports from.
     outer: BTreeSet<PathBuf>,
@@ -157,6 +156,7 @@ impl Scope {
             root,
             libraries: respell(&project.libraries),
             outputs: respell(&project.outputs),
+            own_outputs: respell(project.own_outputs()),
             readable: respell(project.readable_paths()),
             outer,
             lacks_import: !inputs.are_whole(),
@@ -166,14 +166,13 @@ impl Scope {
     fn has_file(&self, file: &Path) -> bool {
         let is_in = |folders: &[PathBuf]| folders.iter().any(|folder| file.starts_with(folder));
         // Only the project's own tool rebuilds its output. Another tool's may be committed for the tests to read.
-        let (rebuilt, of_other_tools) = self.outputs.split_at(OWN_OUTPUTS.min(self.outputs.len()));
-        if is_in(rebuilt) {
+        if is_in(&self.own_outputs) {
             return false;
         }
         if is_in(&self.readable) {
             return true;
         }
-        if is_in(of_other_tools) {
+        if is_in(&self.outputs) {
             return false;
         }
         if is_solidity(file) || LIBRARY_SETTINGS.iter().any(|name| file.ends_with(name)) {

@@ -2,7 +2,7 @@
 
 use crate::repository::{Repository, top_of};
 use anyhow::Result;
-use bellwether_source::project::{FileIdentity, read_any_encoding};
+use bellwether_source::project::{FileIdentity, decode_any_encoding, read_any_encoding};
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -26,8 +26,7 @@ impl Manifests {
             is_manifest(&file) && file.parent().is_some_and(|folder| root.path().starts_with(folder))
         };
         let files = whole.tree(commit, is_wanted)?.files.into_iter();
-        let decode = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim_start_matches('\u{feff}').to_owned();
-        Ok(Self(files.map(|(name, bytes)| (top.join(name), decode(&bytes))).collect()))
+        Ok(Self(files.map(|(name, bytes)| (top.join(name), decode_any_encoding(&bytes).unwrap_or_default())).collect()))
     }
 
     /// The folders of the packages that hold one of these files and had another version, each with the package's name.
@@ -84,7 +83,7 @@ impl<'a> Manifest<'a> {
             Some(now) => now.versions(name) != Some(before),
             None if matches!(self, Self::Package(_)) => false,
             // A change of the package manager resolves all versions again.
-            None => !before.iter().any(|locked| is_installed(locked, folder)),
+            None => !is_installed(&before, folder),
         }
     }
 
@@ -112,11 +111,12 @@ pub(super) fn package_of(file: &Path) -> Option<(PathBuf, String)> {
     Some((modules.join(&name), name))
 }
 
-/// Whether the text of a locked version names that of the package in `folder`.
-fn is_installed(locked: &str, folder: &Path) -> bool {
+/// Whether the text of one of the locked versions names that of the package in `folder`.
+fn is_installed(locked: &BTreeSet<String>, folder: &Path) -> bool {
     let text = read_any_encoding(&folder.join(PACKAGE)).unwrap_or_default();
     let package: Value = serde_json::from_str(&text).unwrap_or_default();
-    locked.split(['"', '\'', '@', '/', ':', '(', ' ']).any(|word| package["version"] == word)
+    let mut words = locked.iter().flat_map(|version| version.split(['"', '\'', '@', '/', ':', '(', ' ']));
+    words.any(|word| package["version"] == word)
 }
 
 fn declared_versions(package: &Value, name: &str) -> BTreeSet<String> {

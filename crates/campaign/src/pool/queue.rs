@@ -83,9 +83,8 @@ impl Queue {
         });
     }
 
-    /// Lets a task of the new generation run during the rebase. This ends a hold, since the old tasks are parked.
+    /// Lets a task of the new generation run during the rebase.
     pub(crate) fn start_early(&self, task: Task) {
-        self.set_held(false);
         self.change(|waiting| {
             waiting.restart();
             waiting.push(task);

@@ -198,20 +198,26 @@ pub(super) fn read(file: &Path) -> io::Result<String> {
 ///
 /// If it cannot be read, or is no text.
 pub fn read_any_encoding(file: &Path) -> io::Result<String> {
+    let text = decode_any_encoding(&read_bytes(file)?);
+    text.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "it is not UTF-8 text"))
+}
+
+/// Decodes as [`read_any_encoding`] does. `None` if the bytes are no text.
+#[doc(hidden)]
+pub fn decode_any_encoding(bytes: &[u8]) -> Option<String> {
     let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
         let (pairs, rest) = bytes.as_chunks();
         let text: Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit)).collect();
         text.ok().filter(|_| rest.is_empty())
     };
-    let text = match read_bytes(file)?.as_slice() {
+    let text = match bytes {
         [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
         [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
         [0xef, 0xbb, 0xbf, rest @ ..] | rest => {
             Some(str::from_utf8(rest).map_or_else(|_| rest.iter().copied().map(char::from).collect(), str::to_owned))
         }
     };
-    let text = text.filter(|text| !text.contains('\0'));
-    text.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "it is not UTF-8 text"))
+    text.filter(|text| !text.contains('\0'))
 }
 
 fn from_table(table: &DeTable<'_>, breaks: &[usize]) -> Value {

@@ -80,7 +80,7 @@ use self::{
 pub use self::{
     choices::{CompilerDiagnostics, Run},
     config::Config,
-    document::read_any_encoding,
+    document::{decode_any_encoding, read_any_encoding},
     error::ProjectError,
     exclude::check as check_glob,
     fork_settings::ForkSettings,
@@ -289,6 +289,7 @@ impl Project {
             project.warnings.append(&mut warnings);
         }
         project.environment = environment;
+        project.own_outputs.clone_from(&project.outputs);
         // A configured project names its output folders. A plain folder may contain any tool's output.
         let outputs =
             if project.layout == Layout::Plain { &root::BUILD_FOLDERS[..] } else { &root::BUILD_FOLDERS[..3] };

@@ -139,6 +139,8 @@ pub struct Project {
     pub(super) denied_warnings: Option<DeniedWarnings>,
     /// The paths that tests may read once the workspace is trusted.
     pub(super) readable: Vec<PathBuf>,
+    /// The output folders that the project's own tool rebuilds.
+    pub(super) own_outputs: Vec<PathBuf>,
     /// For a snapshot, the roots that it was made from. The first is in the work tree.
     pub(super) originals: Vec<PathBuf>,
 }
@@ -157,6 +159,7 @@ impl Project {
             include_paths: Vec::new(),
             remappings: Vec::new(),
             outputs: Vec::new(),
+            own_outputs: Vec::new(),
             compiler: CompilerConfig::default(),
             test_config: TestConfig::default(),
             properties: PropertyConfigs::default(),

@@ -26,6 +26,12 @@ impl Project {
         self.originals.first().unwrap_or(&self.root)
     }
 
+    /// The output folders that the project's own tool rebuilds.
+    #[doc(hidden)]
+    pub fn own_outputs(&self) -> &[PathBuf] {
+        &self.own_outputs
+    }
+
     /// The files and folders that `fs_permissions` lets tests read.
     #[doc(hidden)]
     pub fn readable_paths(&self) -> &[PathBuf] {

@@ -3,23 +3,24 @@
 //! unchanged.
 
 use super::{lineage::Lineage, turn::Rebase};
-use crate::pool::task;
+use crate::pool::{queue::Hold, task};
 use bellwether_fuzzer::Session;
 use bellwether_world::harness::{Harness, HarnessKind};
 use std::sync::Arc;
 
 impl Rebase<'_> {
-    /// Stops the work on the old build, and starts the early sessions. If there are none, nothing was stopped.
-    pub(super) fn head_start(&mut self) -> Vec<Arc<Session>> {
+    /// Stops the work on the old build, and starts the early sessions. The first of them ends the hold. If there are none,
+    /// nothing was stopped.
+    pub(super) fn head_start(&mut self, hold: &mut Option<Hold<'_>>) -> Vec<Arc<Session>> {
         let mut early = Vec::new();
         if let Some(world) = self.best_edited_world() {
-            self.start_early(&world, &mut early);
+            self.start_early(&world, &mut early, hold);
         }
         // The search of a new check does not wait for tests.
         if !early.iter().any(|session| session.has_open_check())
             && let Some(suite) = self.most_affected_suite()
         {
-            self.start_early(&suite, &mut early);
+            self.start_early(&suite, &mut early, hold);
         }
         early
     }
@@ -28,6 +29,7 @@ impl Rebase<'_> {
     pub(super) fn end_head_start(&mut self, early: Vec<Arc<Session>>) {
         if !early.is_empty() {
             self.campaign.queue.recall();
+            self.affected_suites();
         }
         for session in early {
             self.shown.extend(session.findings());
@@ -36,7 +38,7 @@ impl Rebase<'_> {
     }
 
     /// Starts the successor of a session, if its code has changed.
-    fn start_early(&mut self, before: &Arc<Session>, early: &mut Vec<Arc<Session>>) {
+    fn start_early(&mut self, before: &Arc<Session>, early: &mut Vec<Arc<Session>>, hold: &mut Option<Hold<'_>>) {
         let Some(harness) = self.on_new_build(&before.harness).map(Arc::new) else { return };
         let lineage = self.lineage(&harness.key(), Some(before.clone()), &harness);
         if !matches!(lineage, Lineage::Changed(_)) {
@@ -51,16 +53,15 @@ impl Rebase<'_> {
             session.set_has_other_world();
         }
         self.campaign.pool.bring_to_foreground();
+        // The tasks of the old build are parked by now.
+        *hold = None;
         queue.start_early(task::fuzzer(&session));
         early.push(session);
     }
 
     /// The test contract with the most tests that ran the edited code.
     fn most_affected_suite(&mut self) -> Option<Arc<Session>> {
-        let sessions = self.campaign.sessions().clone();
-        let suites = sessions.into_values().filter(|session| session.harness.kind() == HarnessKind::Test);
-        let counted = suites.map(|suite| (self.edited_code(&suite.harness).affected_tests(&suite), suite));
-        counted.filter(|(tests, _)| *tests > 0).max_by_key(|(tests, _)| *tests).map(|(_, suite)| suite)
+        self.affected_suites().iter().max_by_key(|suite| suite.tests).map(|suite| suite.session.clone())
     }
 
     /// Of the worlds of production contracts with changed code, the one that has covered most. A test's world wins a tie.

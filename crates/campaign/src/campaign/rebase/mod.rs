@@ -91,6 +91,7 @@ impl Campaign {
             orphans,
             made: BTreeSet::new(),
             suites: Vec::new(),
+            affected_suites: None,
             edits: Vec::new(),
             edit: None,
             edited: Vec::new(),
@@ -116,11 +117,11 @@ impl Rebase<'_> {
         let mut early = Vec::new();
         if campaign.keeps_states && self.options.executions.is_none() {
             // Work on the old build would compete with the planning.
-            let held = campaign.queue.hold();
-            early = self.head_start();
+            hold = Some(campaign.queue.hold());
+            early = self.head_start(&mut hold);
             // The search of the last edit goes on, since this build may only add files from the background.
-            if early.is_empty() && !campaign.is_searching_edit() {
-                hold = Some(held);
+            if campaign.is_searching_edit() {
+                hold = None;
             }
             self.planning.turns = Some(campaign.queue.turns(campaign.is_hurried.clone()));
         }

@@ -12,7 +12,7 @@ use bellwether_source::{
     project::Config,
 };
 use bellwether_world::{
-    harness::Harness,
+    harness::{Harness, HarnessKind},
     world::recorded::{Flip, History},
 };
 use std::{
@@ -45,6 +45,8 @@ pub(super) struct Rebase<'a> {
     pub(super) made: BTreeSet<ContractId>,
     /// The test contracts of the build.
     pub(super) suites: Vec<Arc<Harness>>,
+    /// Counted on first use, which must come before early sessions replace those of the old build.
+    pub(super) affected_suites: Option<Vec<AffectedSuite>>,
     /// The edited code of each earlier build.
     pub(super) edits: Vec<EditedCode>,
     /// The search that the sessions with changed code share, once there is such a session.
@@ -54,6 +56,12 @@ pub(super) struct Rebase<'a> {
     /// The findings of earlier builds that were shown, and not left out as duplicates.
     pub(super) shown: Vec<Arc<Finding>>,
     pub(super) postponed: Vec<Postponed>,
+}
+
+/// A test contract of the old build, with the number of its tests that ran the edited code.
+pub(super) struct AffectedSuite {
+    pub(super) session: Arc<Session>,
+    pub(super) tests: usize,
 }
 
 /// The earlier findings that a session has yet to replay in this rebase.
@@ -96,6 +104,21 @@ impl Rebase<'_> {
             self.edits.len() - 1
         });
         &mut self.edits[at]
+    }
+
+    pub(super) fn affected_suites(&mut self) -> &[AffectedSuite] {
+        if self.affected_suites.is_none() {
+            let sessions = self.campaign.sessions().clone();
+            let mut affected = Vec::new();
+            for session in sessions.into_values().filter(|session| session.harness.kind() == HarnessKind::Test) {
+                let tests = self.edited_code(&session.harness).affected_tests(&session);
+                if tests > 0 {
+                    affected.push(AffectedSuite { session, tests });
+                }
+            }
+            self.affected_suites = Some(affected);
+        }
+        self.affected_suites.as_deref().unwrap_or_default()
     }
 
     pub(super) fn report_fixed(&self, ids: Vec<String>) {

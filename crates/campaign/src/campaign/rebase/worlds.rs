@@ -117,17 +117,14 @@ impl Rebase<'_> {
         if !self.campaign.keeps_states {
             return None;
         }
+        let programs = self.programs.clone();
         let mut affected = Vec::new();
         for suite in suites.iter().filter(|suite| suite.members_made_by_setup().any(|made| made == id)) {
-            // An early session has already ended the one of the old build.
-            let ended = self.ended.get(&suite.key()).cloned();
-            let Some(before) = ended.or_else(|| self.campaign.sessions().get(&suite.key()).cloned()) else { continue };
-            if before.harness.programs.agree_on(&self.programs, self.programs.id(id, Stage::Runtime)) {
-                continue;
-            }
-            let tests = self.edited_code(&before.harness).affected_tests(&before);
-            if tests > 0 {
-                affected.push((tests, suite.contract));
+            let key = suite.key();
+            if let Some(before) = self.affected_suites().iter().find(|before| before.session.harness.key() == key)
+                && !before.session.harness.programs.agree_on(&programs, programs.id(id, Stage::Runtime))
+            {
+                affected.push((before.tests, suite.contract));
             }
         }
         if affected.iter().any(|(_, suite)| best.contains(suite)) {
