@@ -1,6 +1,7 @@
 //! `bellwether`: the language server and the command line. Everything but `main` is in this library, so that its
 //! parsers can be tested and fuzzed on their own.
 
+mod accept;
 mod baseline;
 mod check;
 mod completions;
@@ -47,6 +48,8 @@ enum Command {
     Lsp(lsp::Arguments),
     /// Check that your edits since the last commit break nothing
     Check(check::Arguments),
+    /// Mark a change that fails the check as intended
+    Accept(accept::Arguments),
     /// Fuzz a project, or a single file
     Fuzz(Box<fuzz::Arguments>),
     /// Show how a project behaves differently from a git revision
@@ -76,6 +79,7 @@ pub fn run() -> ExitCode {
     let result = match Cli::parse().command {
         Command::Lsp(arguments) => lsp::run(&arguments),
         Command::Check(arguments) => check::run(&arguments),
+        Command::Accept(arguments) => accept::run(&arguments),
         Command::Fuzz(arguments) => fuzz::run(&arguments),
         Command::Diff(arguments) => diff::run(&arguments),
         Command::Mutate(arguments) => mutate::run(&arguments),

@@ -115,7 +115,9 @@ fn find(arguments: &Arguments, setup: &RunSetup, seed: u64) -> Result<Suggestion
     let (survey, mut found) = (campaign.survey(), Suggestions::default());
     for id in contracts {
         match survey.contracts.iter().find(|contract| contract.harness.contract == id) {
-            Some(contract) => found.add(contract, seed, &|| interrupted.load(Ordering::SeqCst)),
+            Some(contract) => {
+                found.add(&contract.harness, &contract.explored(), seed, &|| interrupted.load(Ordering::SeqCst))
+            }
             None => found
                 .notes
                 .push(format!("{}: not fuzzed; run `bellwether fuzz` for the reason", build.contract(id).name)),

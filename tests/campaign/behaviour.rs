@@ -135,19 +135,6 @@ fn without_a_fuzzer_the_diff_gets_a_call_past_its_guards() {
 }
 
 #[test]
-fn a_change_names_the_rule_that_it_breaks() {
-    let source = "pragma solidity ^0.8.20; contract Points { mapping(address => uint) held; uint issued; uint earned;
-        function earn(uint8 n) external { held[msg.sender] += n + 2; earned += n + 2; issued += n + 2; }
-        function spend(uint8 n) external { held[msg.sender] -= n; issued -= n; } }";
-    let message = |dropped| diff_in("", source, &[(dropped, "")]).1.changes[0].message.clone();
-    let broken = message("issued -= n;");
-    assert!(broken.ends_with("; this breaks `sum(held) == issued`, which held before"), "{broken}");
-    // `spend` refutes `sum(held) == earned` on the baseline.
-    let plain = message("earned += n + 2;");
-    assert!(!plain.contains("breaks"), "{plain}");
-}
-
-#[test]
 fn a_change_in_the_planned_setup_leads_one_in_a_varied_setup() {
     let source = "pragma solidity ^0.8.20; contract Quoter { bool isOpen; constructor(bool to) { isOpen = to; }
         function quote(uint8 n) external view returns (uint) { require(isOpen); return uint(n) * 2; } }";

@@ -22,6 +22,7 @@ mod kept_states;
 mod lookahead;
 mod pool;
 mod rebase;
+mod rules;
 mod scheduling;
 mod seeds;
 mod session;

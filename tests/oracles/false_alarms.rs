@@ -321,6 +321,30 @@ fn a_setting_that_its_holders_wallet_approves_is_not_open() {
 }
 
 #[test]
+fn a_value_that_a_restricted_function_also_writes_may_be_open() {
+    for (functions, calls) in [
+        // Another function raises it for anyone.
+        (
+            "function give(uint n) external { total += n; } function add(uint n) external { total += n; }",
+            "alice: give(5)",
+        ),
+        // It counts calls.
+        ("function give(uint) external { total++; }", "alice: give(1)"),
+        // It follows the clock.
+        (
+            "uint last; function give() external { total += block.timestamp - last; last = block.timestamp; }",
+            "alice: give()",
+        ),
+    ] {
+        let source = format!(
+            "pragma solidity ^0.8.0; contract A {{ address admin = msg.sender; uint total; {functions}
+                function award(uint n) external {{ require(msg.sender == admin); total += n; }} }}"
+        );
+        assert_eq!(reported(&source, calls), "", "{functions}");
+    }
+}
+
+#[test]
 fn an_id_that_equals_the_owners_address_is_not_the_owner() {
     let source = "pragma solidity ^0.8.0; contract A { address warden = msg.sender; mapping(uint => address) driver;
         function park(uint bay) external { require(driver[bay] == address(0)); driver[bay] = msg.sender; }

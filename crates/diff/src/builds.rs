@@ -11,7 +11,7 @@ use bellwether_evm::{
     evm::{BlockVisit, Branch},
 };
 use bellwether_source::compile::{Build, SourceId, SourceRange};
-use bellwether_world::harness::Harness;
+use bellwether_world::{harness::Harness, input::Transaction};
 use revm::bytecode::opcode;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -168,6 +168,13 @@ impl BuildPair {
         }
         global.retain(|edit| !entered.contains(edit));
         entered.into_iter().chain(global).collect()
+    }
+
+    /// Whether a transaction calls a function that the baseline lacks.
+    pub(super) fn calls_new_function(&self, harness: &Harness, transaction: &Transaction) -> bool {
+        let replaced = harness.contract_of(transaction.call.target).and_then(|id| self.baseline.contracts.get(&id));
+        let selector = harness.calls.function(transaction.call).selector;
+        replaced.zip(selector).is_some_and(|(replaced, selector)| replaced.unshared_selectors.contains(&selector))
     }
 
     /// Whether a branch of the baseline or of the current build is in an edited function.

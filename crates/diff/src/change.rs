@@ -1,6 +1,9 @@
 //! A [`Change`] is a difference in behaviour, with a sequence that shows it.
 
-use super::edits::{Edit, EditId};
+use super::{
+    edits::{Edit, EditId},
+    rules::RuleId,
+};
 use bellwether_finding::{
     Assertion, RegressionError, RegressionTest, Story, Verified, VerifyError, pinning_test, test_path, verify_pin,
 };
@@ -24,6 +27,8 @@ pub enum Version {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum ChangeKind {
+    /// The call breaks a rule that was learned on the baseline.
+    BrokenRule = -1,
     /// A call that only a privileged account could make succeeds for anyone.
     AccessOpened,
     /// An unprivileged account ends with more assets.
@@ -48,6 +53,7 @@ impl ChangeKind {
     /// The kind's name in reports.
     pub fn name(self) -> &'static str {
         match self {
+            Self::BrokenRule => "broken-rule",
             Self::AccessOpened => "access-opened",
             Self::AssetGain => "asset-gain",
             Self::NowSucceeds => "now-succeeds",
@@ -95,13 +101,34 @@ pub struct Change {
     /// Whether the change was seen in a test or in `setUp()`. An example with a direct call supersedes it.
     pub(super) is_indirect: bool,
     pub(super) assertions: [Vec<Assertion>; 2],
+    pub(super) rule: Option<BrokenRule>,
+}
+
+/// The learned rule that a change breaks.
+#[derive(Debug, Clone)]
+pub(super) struct BrokenRule {
+    pub(super) id: RuleId,
+    pub(super) text: String,
+    pub(super) annotation: Option<String>,
 }
 
 impl Change {
-    /// Whether it opens access, and no comment accepts that. An asset gain may be what the edit is for.
+    /// Whether it breaks a rule or opens access, and no comment accepts that. An asset gain may be what the edit is for.
     #[doc(hidden)]
     pub fn fails_check(&self) -> bool {
-        self.kind == ChangeKind::AccessOpened && self.level <= Level::Warning
+        self.kind <= ChangeKind::AccessOpened && self.level <= Level::Warning
+    }
+
+    /// The words before its message in a summary. A broken rule needs none.
+    #[doc(hidden)]
+    pub fn prefix(&self) -> &'static str {
+        if self.rule.is_some() { "" } else { "behaviour changed: " }
+    }
+
+    /// The broken rule as an annotation on the contract of the [`harness`](Self::harness), if one can state it.
+    #[doc(hidden)]
+    pub fn annotation(&self) -> Option<&str> {
+        self.rule.as_ref()?.annotation.as_deref()
     }
 
     /// Whether the example calls the function itself, and no test.
@@ -143,12 +170,21 @@ impl Change {
             "an existing test shows this change; add the assertion there"
         } else if self.sequence.transactions.is_empty() {
             "the change is in the deployment"
+        } else if self.assertions[0] == self.assertions[1] && self.rule.is_some() {
+            "a test cannot read the values of this rule"
         } else if self.assertions[0] == self.assertions[1] {
             "the last call differs only in variables that have moved"
         } else {
             let (word, lines) = if version == Version::Before { ("old", &self.before) } else { ("new", &self.after) };
-            let name = format!("test_{}_{word}_behaviour", self.function);
-            let expected = format!("{} {}", self.function, lines.join("; "));
+            let (name, expected) = match self.rule.as_ref().filter(|_| version == Version::Before) {
+                Some(rule) => {
+                    (format!("test_{}_keepsRule", self.function), format!("{} keeps {}", self.function, rule.text))
+                }
+                None => (
+                    format!("test_{}_{word}_behaviour", self.function),
+                    format!("{} {}", self.function, lines.join("; ")),
+                ),
+            };
             let assertions = &self.assertions[version as usize];
             return pinning_test((&self.harness, &self.sequence), (name, expected), assertions, project, existing);
         };

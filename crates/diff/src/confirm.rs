@@ -6,7 +6,7 @@ use super::{
     edits::EditId,
     effects::gains,
     lockstep::{Lockstep, PairedCall, Prefixes},
-    risk, rules,
+    risk,
 };
 use bellwether_finding::{BEHAVIOUR, ignored_at, summarise};
 use bellwether_source::project::Level;
@@ -64,8 +64,7 @@ impl Group {
             }
             ChangeKind::AccessOpened => {
                 let is_it = Self { kind: self.kind, ..group(last)? } == *self;
-                (is_it && risk::opens_access(lockstep, &steps[sequence.setup.steps().len()..last], step, transaction))
-                    .then_some(last)
+                (is_it && risk::opens_access(lockstep, step, transaction)).then_some(last)
             }
             _ => (group(last)? == *self).then_some(last),
         }
@@ -84,14 +83,8 @@ fn callee(harness: &Harness, action: Action<'_>) -> (InstanceId, String) {
     }
 }
 
-/// Replays a sequence and returns the change if it reproduces. Given `others`, which sample more baseline behaviour,
-/// the message also names an accounting rule that the change breaks.
-pub(super) fn confirm(
-    lockstep: &mut Lockstep<'_>,
-    group: &Group,
-    sequence: &Sequence,
-    others: &[Sequence],
-) -> Option<Change> {
+/// Replays a sequence and returns the change if it reproduces.
+pub(super) fn confirm(lockstep: &mut Lockstep<'_>, group: &Group, sequence: &Sequence) -> Option<Change> {
     let harness = lockstep.harness;
     lockstep.name_slots(true);
     let steps = lockstep.run(sequence, &mut Prefixes::default());
@@ -99,9 +92,6 @@ pub(super) fn confirm(
     let at = group.shown_by(lockstep, sequence, &steps)?;
     let last = if sequence.transactions.is_empty() { &steps[at] } else { steps.last()? };
     let cause = if group.function.is_none() { differing_call(lockstep, last) } else { None };
-    let rule =
-        group.function.as_ref().filter(|_| !others.is_empty()).and_then(|_| rules::broken(lockstep, &steps, others));
-    let breaks = rule.map(|rule| format!("; this breaks `{rule}`, which held before")).unwrap_or_default();
     let comparison = lockstep.comparison(&last.call, last.sides.each_ref());
     let mut described: Vec<[Vec<String>; 2]> = last.kinds.iter().map(|kind| comparison.describe(*kind)).collect();
     if group.kind == ChangeKind::AssetGain {
@@ -122,7 +112,7 @@ pub(super) fn confirm(
         id: format!("{}:{}:{function}:{}", edit.source.name, edit.name(), group.kind.name()),
         kind: group.kind,
         level: if is_risky && ignored.is_none() { Level::Warning } else { Level::Hint },
-        message: format!("`{function}` {}{because}{breaks}", message(group.kind, before.first()?, after.first()?)),
+        message: format!("`{function}` {}{because}", message(group.kind, before.first()?, after.first()?)),
         contract: harness.calls.instance(instance).contract.clone(),
         story: summarise(harness, sequence),
         sequence: sequence.clone(),
@@ -130,6 +120,7 @@ pub(super) fn confirm(
         edits: steps[at].edits.clone(),
         is_indirect: group.function.is_none(),
         assertions: comparison.assertions(&last.kinds),
+        rule: None,
         ignored,
         edit,
         function,
@@ -148,7 +139,7 @@ fn message(kind: ChangeKind, before: &str, after: &str) -> String {
         }
     });
     match kind {
-        ChangeKind::AccessOpened => {
+        ChangeKind::BrokenRule | ChangeKind::AccessOpened => {
             format!("now succeeds for anyone; for unprivileged accounts it reverted with {before}")
         }
         ChangeKind::AssetGain => format!("now benefits an unprivileged account: {after}, was {before}"),

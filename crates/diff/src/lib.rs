@@ -6,6 +6,7 @@
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
 mod boundary;
+mod breach;
 mod builds;
 mod cause;
 mod change;
@@ -22,6 +23,7 @@ mod ordinary;
 mod preparation;
 mod report;
 mod risk;
+mod rule_search;
 mod rules;
 mod search;
 mod setups;
@@ -36,4 +38,5 @@ pub use distinction::{Distinction, Starts, distinguish};
 pub use edits::{Edit, files_with_edited_code, focus_on_edits};
 pub use report::Diff;
 pub use report::{DiffReport, EditReport};
+pub use rule_search::RuleSearch;
 pub use search::DiffSearch;

@@ -111,6 +111,11 @@ impl<'a> Lockstep<'a> {
         effects
     }
 
+    /// The branches of the last call on one side.
+    pub(super) fn last_branches(&self, side: usize) -> &[Branch] {
+        &self.executors[side].observation().branches
+    }
+
     /// The calls that a step makes on each side.
     pub(super) fn inner_calls(&mut self, step: &PairedCall) -> [Vec<CallNode>; 2] {
         self.name_slots(true);

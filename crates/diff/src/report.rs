@@ -6,19 +6,24 @@ use super::{
     confirm::Group,
     edits::{Edit, EditId},
     ordinary::is_ordinary,
+    rules::ContractRules,
     substitution::OTHER_BASE,
     tally::Tally,
     verdict::{Compared, NEW, Verdict},
 };
 use bellwether_evm::code::Programs;
 use bellwether_oracle::witness::{Checked, Skip};
-use bellwether_source::compile::{Build, Severity, SourceId, wrapped_file};
+use bellwether_rules::RuleSet;
+use bellwether_source::compile::{Build, ContractId, Severity, SourceId, wrapped_file};
 use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{Transaction, print::counted},
 };
 use parking_lot::{Mutex, MutexGuard};
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 /// The maximum number of groups per edit and kind: a library function may have hundreds of callers.
 const MAX_GROUPS: usize = 6;
@@ -112,9 +117,9 @@ impl EditReport {
         let reach = if edit.lines.is_empty() { "" } else { "; all changed lines reached" };
         let summary = match &verdict {
             Checked::Held(sequences) => format!("no difference in {}{start}{reach}", counted(*sequences, "sequence")),
-            Checked::Violated(change) if changes.len() == 1 => format!("behaviour changed: {}", change.message),
+            Checked::Violated(change) if changes.len() == 1 => format!("{}{}", change.prefix(), change.message),
             Checked::Violated(change) => {
-                format!("behaviour changed: {} (and {} more)", change.message, changes.len() - 1)
+                format!("{}{} (and {} more)", change.prefix(), change.message, changes.len() - 1)
             }
             Checked::NotApplicable => format!("not compared: {NEW}"),
             Checked::Skipped(skip) if sequences == 0 => format!("not compared: {}", skip.reason),
@@ -136,6 +141,9 @@ pub struct Diff {
 struct Found {
     changes: BTreeMap<Group, Arc<Change>>,
     tally: Tally,
+    rules: BTreeMap<ContractId, Arc<ContractRules>>,
+    /// The broken rules of the comparison that this one has replaced.
+    earlier_breaches: Vec<Arc<Change>>,
 }
 
 impl Diff {
@@ -163,6 +171,46 @@ impl Diff {
             Vec::from_iter(self.builds.reachable.lines.iter().map(|(id, line)| (&self.builds.edits[*id], *line)));
         lines.sort_by_key(|(edit, line)| !edit.lines.contains(line));
         lines.into_iter().map(|(edit, line)| (edit.source.name.as_str(), line)).collect()
+    }
+
+    pub fn is_with(&self, baseline: &Build) -> bool {
+        self.builds.baseline.build.id == baseline.id
+    }
+
+    /// The baseline's version of a world's contract, if rules are worth learning on it: it is production code, and has changed.
+    pub fn edited_contract(&self, harness: &Harness) -> Option<ContractId> {
+        let baseline = &self.builds.baseline;
+        let old_id = baseline.contracts.get(&harness.contract)?.old_id;
+        let is_own =
+            !harness.build.source(harness.compiled().source).foreign && !harness.build.is_wrapper(harness.contract);
+        let is_edited = self.applies_to(harness) && !harness.runs_code_of(old_id, &baseline.programs);
+        (is_own && harness.kind() == HarnessKind::Contract && is_edited).then_some(old_id)
+    }
+
+    /// Takes the rules that a contract of the current build had on the baseline, which is called `base`. Returns whether they are
+    /// new, and any applies.
+    pub fn add_rules(&self, contract: ContractId, learned: &RuleSet, base: &str) -> bool {
+        let Some(rules) = ContractRules::new(&self.builds, contract, learned, base) else { return false };
+        let mut found = self.found();
+        let is_new = !found.rules.contains_key(&contract);
+        found.rules.entry(contract).or_insert_with(|| Arc::new(rules));
+        is_new
+    }
+
+    pub(super) fn rules_of(&self, contract: ContractId) -> Option<Arc<ContractRules>> {
+        self.found().rules.get(&contract).cloned()
+    }
+
+    /// Remembers the calls that broke rules before this build.
+    pub fn keep_breaches_of(&self, earlier: &Self) {
+        let breaches = earlier.report().changes.into_iter().filter(|change| change.rule.is_some());
+        self.found().earlier_breaches = breaches.collect();
+    }
+
+    /// The changes whose calls may break a rule.
+    pub fn examples(&self) -> Vec<Arc<Change>> {
+        let found = self.found();
+        found.earlier_breaches.iter().chain(found.changes.values()).cloned().collect()
     }
 
     fn found(&self) -> MutexGuard<'_, Found> {
@@ -197,10 +245,14 @@ impl Diff {
     }
 
     pub fn report(&self) -> DiffReport {
-        let Found { changes, tally } = &*self.found();
+        let Found { changes, tally, rules, .. } = &*self.found();
         let is_implied = |group: &Group| match (&group.function, group.kind) {
             (None, _) => changes.keys().any(|other| other.edit == group.edit && other.function.is_some()),
             (_, ChangeKind::NowSucceeds | ChangeKind::AssetGain) => {
+                changes.contains_key(&Group { kind: ChangeKind::AccessOpened, ..group.clone() })
+            }
+            // The same function was restricted, which says more.
+            (_, ChangeKind::BrokenRule) => {
                 changes.contains_key(&Group { kind: ChangeKind::AccessOpened, ..group.clone() })
             }
             _ => false,
@@ -212,6 +264,14 @@ impl Diff {
             let is_varied = !change.harness.has_fixed_setup() && change.sequence.setup != change.harness.setup;
             let is_contrived = is_varied || !is_ordinary(&change.sequence.transactions);
             (change.kind > ChangeKind::AssetGain, is_contrived, change.kind, !is_direct)
+        });
+        // One function stands for all that an edit makes break the same rule.
+        let mut shown = BTreeSet::new();
+        changes.retain(|change| {
+            change.rule.as_ref().is_none_or(|rule| {
+                !rules[&change.harness.contract].is_refuted(rule.id)
+                    && shown.insert((change.edits[0], rule.text.clone()))
+            })
         });
         let edits = (0..self.builds.edits.len()).map(|id| self.edit_report(id, &changes, tally)).collect();
         let BuildPair { baseline, build, .. } = &self.builds;

@@ -4,29 +4,22 @@ use super::{
     change::ChangeKind,
     lockstep::{Lockstep, PairedCall},
 };
-use alloy_primitives::{Address, address};
 use bellwether_evm::evm::{Call, TEST_ADDRESS};
-use bellwether_oracle::experiment::{Balances, Ledger, Transfer};
+use bellwether_oracle::experiment::Access;
+use bellwether_oracle::experiment::{Balances, Ledger};
 use bellwether_world::{
     harness::Harness,
     input::{Sequence, Transaction},
-    world::{INITIAL_BALANCE, World, users},
+    world::{INITIAL_BALANCE, STRANGER, World, users},
 };
 use std::sync::Arc;
 
-/// An account that receives no role or asset in any sequence.
-const UNPRIVILEGED_ACCOUNT: Address = address!("0x00000000000000000000000000000000a77ac4e2");
 /// The maximum number of accounts that are tried as the privileged one.
 const MAX_CANDIDATES: usize = 16;
 
-/// Whether the baseline allows this call only to a privileged account, and the current build allows it to anyone.
-/// If the privileged account must first pay the contract, opened access is shown as an ordinary change.
-pub(super) fn opens_access(
-    lockstep: &mut Lockstep<'_>,
-    earlier: &[Arc<PairedCall>],
-    step: &PairedCall,
-    transaction: &Transaction,
-) -> bool {
+/// Whether the baseline reserves this call for some accounts, and the current build allows it to anyone. Those accounts
+/// have a role, or own a record.
+pub(super) fn opens_access(lockstep: &mut Lockstep<'_>, step: &PairedCall, transaction: &Transaction) -> bool {
     let harness = lockstep.harness;
     // A call by the owner would not show that anyone can make it.
     if step.kinds != [ChangeKind::NowSucceeds]
@@ -35,23 +28,21 @@ pub(super) fn opens_access(
     {
         return false;
     }
-    let mut succeeds = |side: usize, sender| {
+    let mut run = |side: usize, sender| {
         let state = step.sides[side].before.with_balance(sender, INITIAL_BALANCE);
-        lockstep.effects(side, &state, &Call { sender, ..step.call.clone() }).succeeded()
+        let has_succeeded = lockstep.effects(side, &state, &Call { sender, ..step.call.clone() }).succeeded();
+        (has_succeeded, lockstep.last_branches(side).to_vec())
     };
+    let (was_open, denied) = run(0, STRANGER);
+    if was_open || !run(1, STRANGER).0 {
+        return false;
+    }
     let instances = harness.calls.instances().iter().map(|instance| instance.address);
-    let privileged = [World::owner(), TEST_ADDRESS].into_iter().chain(harness.world.people.clone()).chain(instances);
-    // A permission that an account gains by depositing is not a privilege.
-    let has_paid = |account: Address| {
-        earlier.iter().any(|it| {
-            it.call.sender == account
-                && (!it.call.value.is_zero()
-                    || Transfer::all(&it.sides[0].outcome.logs).any(|paid| paid.from == account))
-        })
-    };
-    succeeds(1, UNPRIVILEGED_ACCOUNT)
-        && !users().chain([UNPRIVILEGED_ACCOUNT]).any(|user| succeeds(0, user))
-        && privileged.take(MAX_CANDIDATES).any(|account| !has_paid(account) && succeeds(0, account))
+    let accounts = World::senders().into_iter().chain([TEST_ADDRESS]).chain(harness.world.people.clone());
+    accounts.chain(instances).take(MAX_CANDIDATES).any(|holder| {
+        let (has_succeeded, passed) = run(0, holder);
+        has_succeeded && Access::of_denied(holder, &passed, &denied) == Access::Restricted
+    })
 }
 
 /// Whether the last sender is a user whose address is not passed to a constructor or to a privileged call of the

@@ -10,7 +10,6 @@ use super::{
     needs::{Matched, Need},
     report::Diff,
 };
-use alloy_primitives::U256;
 use bellwether_evm::evm::{Branch, Status};
 use bellwether_finding::Shrinker;
 use bellwether_fork::budget::{catch, check};
@@ -20,7 +19,7 @@ use bellwether_search::{
 };
 use bellwether_world::{
     harness::{Harness, HarnessKind},
-    input::{Callback, CallbackAction, Field, Generator, InstanceId, Sequence, Transaction, Value},
+    input::{Callback, CallbackAction, Field, Generator, Sequence, Transaction},
     world::users,
 };
 use rand::{RngExt, seq::IndexedRandom};
@@ -264,7 +263,7 @@ impl DiffSearch {
             return;
         }
         *attempts += 1;
-        if let Some(change) = confirm(lockstep, &group, &sequence, &[]) {
+        if let Some(change) = confirm(lockstep, &group, &sequence) {
             self.diff.publish(group.clone(), change);
             self.stale_turns = 0;
             if !sequence.transactions.is_empty() {
@@ -299,32 +298,10 @@ impl DiffSearch {
             catch(|| shows(&mut self.separate) && (is_gain || shows(&mut self.realigned))).ok()
         });
         check();
-        if is_done && let Some(change) = confirm(lockstep, group, shrinker.best(), &self.others(shrinker.best())) {
+        if is_done && let Some(change) = confirm(lockstep, group, shrinker.best()) {
             self.diff.publish(group.clone(), change);
         }
         is_done
-    }
-
-    /// Sequences that sample the contract's other behaviour: `sequence` followed by a small call of each function, then
-    /// the corpus sequences.
-    fn others(&self, sequence: &Sequence) -> Vec<Sequence> {
-        let (rng, calls) = (&mut self.rng.clone(), &self.harness.calls);
-        let own = calls.state_changing().iter().filter(|call| call.target == InstanceId::MAIN);
-        let followed = own.filter_map(|call| {
-            let sender = sequence.transactions.last()?.sender;
-            let mut next = Transaction { sender, ..self.generator.transaction(rng, *call) };
-            for argument in &mut next.arguments {
-                match argument {
-                    Value::Uint(number, _) => *number = U256::ONE,
-                    Value::Address(account) => *account = sender,
-                    _ => {}
-                }
-            }
-            let mut longer = sequence.clone();
-            longer.transactions.push(next);
-            Some(longer)
-        });
-        followed.chain(self.starts.iter().rev().cloned()).collect()
     }
 
     fn mutate(&mut self, mut sequence: Sequence) -> Option<Sequence> {

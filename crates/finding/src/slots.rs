@@ -6,15 +6,9 @@ use bellwether_evm::{
     code::{Layout, PathStep, StorageType, StoredValue},
     evm::Preimage,
 };
-use bellwether_oracle::witness::sentinel::sentinel_near;
+use bellwether_oracle::{experiment::values_at, witness::sentinel::sentinel_near};
 use bellwether_world::{input::brief::short, world::PROXY_SLOTS};
 use foundry_compilers::artifacts::StorageLayout;
-use std::collections::HashSet;
-
-/// The largest distance, in slots, of an element from the start of its mapping's or array's value. Heuristic.
-const MAX_SPREAD: u64 = 1 << 20;
-/// The deepest nesting of mappings, arrays and structs. Heuristic.
-const MAX_DEPTH: usize = 32;
 
 /// A layout, and the hashes that a run computed.
 pub struct Slots<'a> {
@@ -71,33 +65,7 @@ impl<'a> Slots<'a> {
     }
 
     fn values_in(&self, slot: U256) -> Vec<StoredValue<'_>> {
-        self.resolve(slot, 0, &mut HashSet::new())
-    }
-
-    /// Follows the hashes from a slot back to a variable. `unnamed` caches the slots that lead to none.
-    fn resolve(&self, slot: U256, depth: usize, unnamed: &mut HashSet<U256>) -> Vec<StoredValue<'_>> {
-        if depth >= MAX_DEPTH || self.layout.fields.is_empty() || unnamed.contains(&slot) {
-            return Vec::new();
-        }
-        let declared = self.layout.values_in(self.layout.fields.iter(), slot);
-        if !declared.is_empty() {
-            return declared;
-        }
-        for preimage in self.preimages {
-            let distance = slot.wrapping_sub(U256::from_be_bytes(preimage.hash.0));
-            if distance > U256::from(MAX_SPREAD) || preimage.bytes.len() < 32 {
-                continue;
-            }
-            let (key, parent) = preimage.bytes.split_at(preimage.bytes.len() - 32);
-            let parents = self.resolve(U256::from_be_slice(parent), depth + 1, unnamed);
-            let found =
-                Vec::from_iter(parents.iter().flat_map(|parent| self.layout.values_behind(parent, key, distance)));
-            if !found.is_empty() {
-                return found;
-            }
-        }
-        unnamed.insert(slot);
-        Vec::new()
+        values_at(&self.layout, slot, self.preimages)
     }
 
     fn name_of(&self, value: &StoredValue<'_>) -> String {

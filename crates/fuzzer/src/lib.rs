@@ -21,8 +21,8 @@ mod techniques;
 pub mod verdict;
 pub mod work;
 
+pub use bellwether_rules::Explored;
 pub use bellwether_search::corpus::Share;
-pub use coverage::explored::Explored;
 pub use coverage::never_succeeded::NeverSucceeded;
 pub use coverage::survey::{
     AlwaysReverted, BlockState, ContractSurvey, FileSurvey, FunctionSurvey, ProgramSurvey, Survey, file_surveys,

@@ -185,7 +185,11 @@ impl CheckOutput {
                 place(project, change),
                 change.details()
             );
-            text += "  If that is intended, write `// bellwether-ignore behaviour: REASON` above the function.\n\n";
+            let _ = writeln!(
+                text,
+                "  If that is intended, run: bellwether accept {} \"<reason>\"\n",
+                place(project, change)
+            );
         }
         for broken @ ContractResult { project, file, line, name, .. } in &self.broken_contracts {
             let head = paint.on(Paint::ERROR, "error[always-reverts]");

@@ -118,6 +118,8 @@ pub struct Report {
     unaffected: BTreeSet<[String; 3]>,
     /// The notes on mocks, which the text shows only with the mocks.
     support_notes: Vec<String>,
+    /// The problems that are hints about rules, which the text folds.
+    rule_hints: Vec<Problem>,
     /// The gaps that do not follow from the contracts and the errors.
     skipped: Gaps,
     causes: Vec<causes::Cause>,
@@ -205,6 +207,7 @@ impl Report {
             mocks: BTreeMap::new(),
             unaffected: BTreeSet::new(),
             support_notes: Vec::new(),
+            rule_hints: Vec::new(),
             skipped: Gaps::default(),
             causes: Vec::new(),
             traces: Vec::new(),
@@ -264,8 +267,10 @@ impl Report {
         let before = self.executions();
         self.elapsed += elapsed;
         let progress = campaign.progress();
-        let remarks = campaign.remarks().into_iter().chain(campaign.hints());
-        self.errors.extend(remarks.map(|remark| Problem::of_remark(project, remark)));
+        self.errors.extend(campaign.remarks().into_iter().map(|remark| Problem::of_remark(project, remark)));
+        let hints = Vec::from_iter(campaign.hints().into_iter().map(|hint| Problem::of_remark(project, hint)));
+        self.errors.extend_from_slice(&hints);
+        self.rule_hints.extend(hints);
         self.add_skipped_checks(project, campaign);
         self.replayed += progress.iter().map(|progress| progress.rerun).sum::<u64>();
         let on_mocks =

@@ -1,4 +1,4 @@
-//! The text report. Errors and warnings are shown in full. Information and mocks fold into a line each, unless it is verbose.
+//! The text report. Errors and warnings are shown in full. Information, hints and mocks fold into a line each, unless it is verbose.
 
 use super::{
     ContractResult, Problem, ProblemKind, Report, ReportedFinding,
@@ -54,11 +54,16 @@ impl Report {
 
     fn painted(&self, paint: Paint) -> String {
         let mut text = self.findings_as_text(paint) + &self.contracts_as_text(paint);
-        text += &self.problems_as_text(paint, |problem| problem.kind != ProblemKind::NotFuzzed);
+        let is_folded = |problem: &Problem| !self.is_verbose && self.rule_hints.contains(problem);
+        text += &self.problems_as_text(paint, |problem| problem.kind != ProblemKind::NotFuzzed && !is_folded(problem));
         for note in self.notes.iter().filter(|note| self.is_verbose || !self.support_notes.contains(note)) {
             let _ = writeln!(text, "{}: {note}", paint.on(Paint::NOTE, "note"));
         }
         text += &self.folded_information();
+        if !self.is_verbose && !self.rule_hints.is_empty() {
+            let hints = counted(self.rule_hints.len() as u64, "hint");
+            let _ = writeln!(text, "information: {hints} about a rule that one function breaks (`-v` shows the calls)");
+        }
         text.push('\n');
         let shown = Vec::from_iter(self.contracts.iter().filter(|contract| !self.is_folded(contract)));
         let count = shown.iter().filter(|contract| contract.not_fuzzed.is_some()).count();

@@ -1,15 +1,36 @@
-//! Suggests annotations that span several functions. Candidates are built from a contract's types, and evaluated on the states
-//! of a running campaign's corpus and of a short walk from them. Nothing is compiled. Those that were neither refuted nor
-//! trivial are offered.
+//! Learns the rules that a contract keeps across its functions, and finds the calls that break them.
+//!
+//! A [`Trial`] replays a corpus and attacks its states. Each call that it observes is judged by the same [`Rule`]s, whether they
+//! are being learned from a base revision, checked on an edit, or suggested as annotations. Nothing is compiled.
 //!
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
-mod candidates;
-mod choice;
-mod limits;
-mod quotes;
+mod call;
+mod cells;
+mod exceptions;
+mod forms;
+mod learn;
+mod lowered;
 mod reader;
+mod rule;
+mod rule_set;
+mod state;
+mod stranger;
+mod suggest;
 mod terms;
 mod trial;
+mod values;
+mod walk;
 
-pub use choice::{Suggestion, Suggestions};
+pub use self::{
+    call::ObservedCall,
+    cells::Cells,
+    exceptions::{Exception, Exceptions},
+    learn::{Explored, learn},
+    reader::Reader,
+    rule::Rule,
+    rule_set::RuleSet,
+    suggest::{Suggestion, Suggestions},
+    terms::Terms,
+    trial::{Observer, Step, Trial},
+};

@@ -1,154 +1,267 @@
-//! The [`Term`]s of a contract: the expressions that candidates are made of. They are chosen by type.
+//! The [`Terms`] of a contract are the values that its rules are about: state variables, assets and getters. They are chosen by
+//! type, never by name.
 
 use alloy_json_abi::{Function, Param, StateMutability};
-use alloy_primitives::{Bytes, U256, U512};
-use bellwether_evm::code::{StorageField as Field, StorageType as Type};
+use alloy_primitives::{Bytes, U256};
+use bellwether_evm::code::{StorageType, StoredValue};
 use bellwether_oracle::experiment::{StateNames, TokenName};
 use bellwether_source::compile::{Build, ContractId};
+use serde::{Deserialize, Serialize};
+use std::collections::HashMap;
 
-/// The argument passed to a view function that takes one number, such as a share price conversion.
-const UNIT: (&str, u64) = ("1e18", 1_000_000_000_000_000_000);
+/// The deepest nesting of mappings, arrays and structs. A struct may contain itself. Heuristic.
+const MAX_DEPTH: usize = 6;
+/// The most state variables and struct members of a contract. Heuristic.
+const MAX_VARIABLES: usize = 4_096;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Sort {
-    /// An unsigned state variable.
+/// The index of a term.
+pub(crate) type TermId = usize;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Sort {
+    /// An unsigned number. For a mapping or an array, its value is the sum of the entries.
     Number,
-    /// The sum of a mapping or an array.
-    Sum,
-    /// The ether or the tokens that the contract holds.
-    Asset,
-    /// The result of a view function for one unit.
-    Price,
-    /// A constant that a check compares with.
-    Limit,
     /// An address.
     Account,
-    /// A boolean or an enum.
-    Setting,
+    Flag,
+    Enum,
+    /// Any other stored value.
+    Opaque,
+    /// Ether or tokens that the contract holds.
+    Asset,
+    /// A constant that a check compares with.
+    Limit,
+}
+
+/// What identifies a term in another version of its contract.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct TermKey {
+    /// `positions[].debt`, or an expression.
+    pub(crate) name: String,
+    pub(crate) sort: Sort,
+    /// The types of the keys and indices that lead to an entry.
+    pub(crate) keys: Vec<String>,
+    /// The byte offsets of the variable and of the members that lead to it. Empty if it is not stored.
+    pub(crate) position: Vec<String>,
 }
 
 #[derive(Debug, Clone)]
-pub(super) struct Term {
-    pub(super) sort: Sort,
-    /// As an annotation on the contract writes it.
-    pub(super) text: String,
-    pub(super) origin: Origin,
+pub(crate) struct Term {
+    pub(crate) key: TermKey,
+    pub(crate) origin: Origin,
+    /// Whether an annotation can use its [text](Terms::text).
+    pub(crate) fits_annotation: bool,
 }
 
-/// Where a term's value comes from. Storage offsets and lengths are in bytes.
+/// Where a term's value comes from.
 #[derive(Debug, Clone)]
-pub(super) enum Origin {
+pub(crate) enum Origin {
+    Storage,
     Constant(U256),
-    Storage {
-        begin: U512,
-        length: usize,
-    },
-    /// A sum that follows the writes to a mapping.
-    Mapping,
-    /// A sum over the dynamic array at `slot`, whose items have `size` bytes.
-    Array {
-        slot: U256,
-        size: usize,
-        offset: usize,
-        length: usize,
-    },
     /// The calldata of a view function.
     View(Bytes),
     Ether,
     Token(TokenName),
+    /// All tokens that no variable or getter names, added up.
+    OtherTokens,
 }
 
-pub(super) fn terms(build: &Build, id: ContractId, names: &StateNames) -> Vec<Term> {
-    let (abi, fields) = (&build.contract(id).abi, &names.layout.fields);
-    let mut all = Vec::from_iter(fields.iter().flat_map(|field| of_variable(names, field)));
-    let views = abi.functions().filter(|function| function.state_mutability == StateMutability::View);
-    for view in views.filter(|view| fields.iter().all(|field| field.name != view.name)) {
-        let (sort, text, argument) = match (&view.inputs[..], &view.outputs[..]) {
-            ([], [output]) if is_plain(output) && output.ty == "address" => {
-                (Sort::Account, names.getter(build, view), None)
+#[derive(Debug)]
+pub struct Terms {
+    pub(crate) names: StateNames,
+    list: Vec<Term>,
+    by_name: HashMap<String, TermId>,
+}
+
+impl Term {
+    pub(crate) fn computed(name: String, sort: Sort, origin: Origin) -> Self {
+        let fits_annotation = !matches!(origin, Origin::OtherTokens);
+        Self { key: TermKey { name, sort, keys: Vec::new(), position: Vec::new() }, origin, fits_annotation }
+    }
+
+    pub(crate) fn sort(&self) -> Sort {
+        self.key.sort
+    }
+
+    /// Whether it has entries.
+    pub(crate) fn is_keyed(&self) -> bool {
+        !self.key.keys.is_empty()
+    }
+
+    pub(crate) fn is_sum(&self) -> bool {
+        self.sort() == Sort::Number && self.is_keyed()
+    }
+
+    pub(crate) fn is_stored(&self) -> bool {
+        matches!(self.origin, Origin::Storage)
+    }
+
+    /// The identifier of its variable, or of its innermost struct member.
+    pub(crate) fn identifier(&self) -> &str {
+        let path = self.key.name.trim_end_matches(".length").trim_end_matches("[]");
+        path.rsplit('.').next().unwrap_or(path)
+    }
+}
+
+impl Terms {
+    pub fn of(build: &Build, contract: ContractId) -> Self {
+        let names = StateNames::of(build, contract);
+        let mut list = Vec::new();
+        for field in &names.layout.fields {
+            let key = TermKey {
+                name: field.name.clone(),
+                sort: Sort::Opaque,
+                keys: Vec::new(),
+                position: vec![field.begin.to_string()],
+            };
+            add_stored(&names, key, &field.ty, 0, &mut list);
+        }
+        let has_sum = list.iter().any(Term::is_sum);
+        list.extend(getters(build, contract, &names, has_sum));
+        list.push(Term::computed("address(this).balance".to_owned(), Sort::Asset, Origin::Ether));
+        for token in TokenName::all(build, contract, &names) {
+            list.push(Term::computed(token.balance.clone(), Sort::Asset, Origin::Token(token)));
+        }
+        list.push(Term::computed("the tokens held".to_owned(), Sort::Asset, Origin::OtherTokens));
+
+        let by_name = list.iter().enumerate().map(|(id, term)| (term.key.name.clone(), id)).collect();
+        Self { names, list, by_name }
+    }
+
+    pub(crate) fn add(&mut self, term: Term) -> TermId {
+        self.by_name.insert(term.key.name.clone(), self.list.len());
+        self.list.push(term);
+        self.list.len() - 1
+    }
+
+    pub(crate) fn get(&self, id: TermId) -> &Term {
+        &self.list[id]
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (TermId, &Term)> {
+        self.list.iter().enumerate()
+    }
+
+    pub(crate) fn named(&self, name: &str) -> Option<TermId> {
+        self.by_name.get(name).copied()
+    }
+
+    /// The term of which a stored value is an entry.
+    pub(crate) fn of_value(&self, value: &StoredValue<'_>) -> Option<TermId> {
+        let path = value.name(|_| String::new());
+        match value.ty {
+            StorageType::Array(..) => self.named(&format!("{path}.length")),
+            _ => self.named(&path),
+        }
+    }
+
+    /// The term as a whole: `total`, or `sum(positions.debt)`.
+    pub(crate) fn text(&self, id: TermId) -> String {
+        let term = self.get(id);
+        if term.is_sum() { self.names.sum(&term.key.name.replace("[]", "")) } else { term.key.name.clone() }
+    }
+
+    /// One entry of the term: `total`, or `positions[…].debt`.
+    pub(crate) fn entry_text(&self, id: TermId) -> String {
+        self.get(id).key.name.replace("[]", "[…]")
+    }
+}
+
+/// Adds the terms of a variable, or of a part of one.
+fn add_stored(names: &StateNames, key: TermKey, ty: &StorageType, depth: usize, list: &mut Vec<Term>) {
+    if depth > MAX_DEPTH || list.len() >= MAX_VARIABLES {
+        return;
+    }
+    let entry = |key_type: &str| TermKey {
+        name: format!("{}[]", key.name),
+        keys: key.keys.iter().cloned().chain([key_type.to_owned()]).collect(),
+        ..key.clone()
+    };
+    match ty {
+        StorageType::Mapping(key_type, value) => add_stored(names, entry(type_name(key_type)), value, depth + 1, list),
+        StorageType::Array(item, length) => {
+            add_stored(names, entry("index"), item, depth + 1, list);
+            if length.is_none() {
+                let key = TermKey { name: format!("{}.length", key.name), sort: Sort::Number, ..key };
+                list.push(Term { key, origin: Origin::Storage, fits_annotation: false });
             }
-            // Some tokens keep their supply in a slot that no variable names.
-            ([], [output])
-                if is_number(output) && view.name == "totalSupply" && all.iter().all(|it| it.sort != Sort::Sum) =>
-            {
-                (Sort::Number, names.getter(build, view), None)
+        }
+        StorageType::Struct(name) => {
+            for member in names.layout.structs.get(name).into_iter().flatten() {
+                let mut key = key.clone();
+                key.name = format!("{}.{}", key.name, member.name);
+                key.position.push(member.begin.to_string());
+                add_stored(names, key, &member.ty, depth + 1, list);
             }
-            ([input], [output])
-                if is_number(output) && is_plain(input) && input.ty == "uint256" && is_unique(abi, view) =>
-            {
-                (Sort::Price, format!("this.{}({})", view.name, UNIT.0), Some(U256::from(UNIT.1).to_be_bytes::<32>()))
-            }
+        }
+        _ => {
+            let fits_annotation = !matches!(ty, StorageType::Alias(_)) && (key.keys.is_empty() || can_be_summed(&key));
+            list.push(Term { key: TermKey { sort: sort_of(ty), ..key }, origin: Origin::Storage, fits_annotation });
+        }
+    }
+}
+
+/// Whether `sum` accepts the entries: those of nested mappings or of one array, or a member of their structs.
+fn can_be_summed(key: &TermKey) -> bool {
+    let has_nested_array = key.keys.len() > 1 && key.keys.iter().any(|key_type| key_type == "index");
+    let has_struct_first = key.position.len() == 2 && key.name.ends_with(']');
+    key.position.len() <= 2 && !has_nested_array && !has_struct_first
+}
+
+fn sort_of(ty: &StorageType) -> Sort {
+    match type_name(ty) {
+        "address" => Sort::Account,
+        "bool" => Sort::Flag,
+        "enum" => Sort::Enum,
+        "uint" => Sort::Number,
+        _ => Sort::Opaque,
+    }
+}
+
+/// The kind of a value type, without its size.
+fn type_name(ty: &StorageType) -> &'static str {
+    match ty {
+        StorageType::Contract => "address",
+        StorageType::Value(name, _) if name.starts_with("address") => "address",
+        StorageType::Value(name, _) if name.starts_with("uint") => "uint",
+        StorageType::Alias(_) => "uint",
+        StorageType::Value(name, _) if name == "bool" => "bool",
+        StorageType::Enum(_) => "enum",
+        _ => "other",
+    }
+}
+
+/// The views without parameters that return an account, or a supply that no variable holds.
+fn getters(build: &Build, contract: ContractId, names: &StateNames, has_sum: bool) -> Vec<Term> {
+    let mut terms = Vec::new();
+    for view in views(build, contract, names).filter(|view| view.inputs.is_empty()) {
+        let sort = match &view.outputs[..] {
+            [output] if is_plain(output) && output.ty == "address" => Sort::Account,
+            [output] if is_number(output) && view.name == "totalSupply" && !has_sum => Sort::Number,
             _ => continue,
         };
-        let data = view.selector().into_iter().chain(argument.into_iter().flatten()).collect();
-        all.push(Term { sort, text, origin: Origin::View(data) });
+        terms.push(Term::computed(names.getter(build, view), sort, Origin::View(view.selector().into())));
     }
-    all.push(Term { sort: Sort::Asset, text: "address(this).balance".to_owned(), origin: Origin::Ether });
-    let tokens = TokenName::all(build, id, names).into_iter();
-    all.extend(tokens.map(|token| Term {
-        sort: Sort::Asset,
-        text: token.balance.clone(),
-        origin: Origin::Token(token),
-    }));
-    all
+    terms
 }
 
-fn of_variable(names: &StateNames, field: &Field) -> Vec<Term> {
-    let mut item = &field.ty;
-    while let Type::Mapping(_, inner) = item {
-        item = inner;
-    }
-    if let Type::Array(inner, None) = &field.ty {
-        item = inner;
-    }
-    let members = if let Type::Struct(name) = item { names.layout.structs.get(name) } else { None };
-    let size = members
-        .and_then(|members| members.last())
-        .map(|it| (it.end.saturating_to::<u32>() as usize).next_multiple_of(32));
-    let term = |path: String, ty: &Type, offset: U512| {
-        let (sort, length) = match ty {
-            Type::Value(name, length) if name.starts_with("uint") => (Sort::Number, *length as usize),
-            Type::Value(name, _) if name.starts_with("address") => (Sort::Account, 20),
-            Type::Value(name, _) if name == "bool" => (Sort::Setting, 1),
-            Type::Enum(_) => (Sort::Setting, 1),
-            _ => return None,
-        };
-        let origin = match field.ty {
-            Type::Mapping(..) => Origin::Mapping,
-            Type::Array(..) => Origin::Array {
-                slot: (field.begin >> 5_usize).saturating_to(),
-                size: size.unwrap_or(length),
-                offset: offset.saturating_to::<u32>() as usize,
-                length,
-            },
-            _ => {
-                return Some(Term {
-                    sort,
-                    text: path,
-                    origin: Origin::Storage { begin: field.begin + offset, length },
-                });
-            }
-        };
-        (sort == Sort::Number).then(|| Term { sort: Sort::Sum, text: names.sum(&path), origin })
-    };
-    match members {
-        Some(all) => {
-            all.iter().filter_map(|it| term(format!("{}.{}", field.name, it.name), &it.ty, it.begin)).collect()
-        }
-        None => Vec::from_iter(term(field.name.clone(), item, U512::ZERO)),
-    }
-}
-
-/// Whether a function has no overload, with which a call could be ambiguous.
-pub(super) fn is_unique(abi: &alloy_json_abi::JsonAbi, function: &Function) -> bool {
-    abi.function(&function.name).is_some_and(|all| all.len() == 1)
+/// The view functions that are not the getters of state variables.
+pub(crate) fn views<'a>(
+    build: &'a Build,
+    contract: ContractId,
+    names: &StateNames,
+) -> impl Iterator<Item = &'a Function> {
+    build.contract(contract).abi.functions().filter(|function| {
+        function.state_mutability == StateMutability::View
+            && names.layout.fields.iter().all(|field| field.name != function.name)
+    })
 }
 
 /// Whether a parameter is not an enum, a contract or a user-defined type.
-fn is_plain(parameter: &Param) -> bool {
+pub(crate) fn is_plain(parameter: &Param) -> bool {
     parameter.internal_type.as_ref().is_none_or(|internal_type| internal_type.to_string() == parameter.ty)
 }
 
-pub(super) fn is_number(parameter: &Param) -> bool {
+pub(crate) fn is_number(parameter: &Param) -> bool {
     parameter.ty.starts_with("uint") && !parameter.ty.ends_with(']') && is_plain(parameter)
 }

@@ -1,203 +1,325 @@
-//! A [`Trial`] tries to refute candidates in one world. It replays the corpus, which has each path once, and then walks on from
-//! those states with the calls that succeeded, so that several accounts hold odd amounts.
+//! A [`Trial`] looks for calls that break rules, in one world. It replays a corpus, which has each path once, and walks on from
+//! those states. It attacks successful calls: a stranger repeats them, and an outflow is repeated behind a closed lock.
+//!
+//! It does not know the rules. An [`Observer`] learns them from its calls, or checks them.
 
-use super::{
-    candidates::{Candidate, Change, Relation},
-    quotes::Quote,
-    reader::{Reader, State, Value},
-    terms::Term,
+use crate::{
+    call::{Effect, ObservedCall},
+    cells::Cells,
+    forms::Lock,
+    reader::{Executed, Reader, name_writes},
+    state::State,
+    stranger::copies_by_stranger,
+    terms::Terms,
+    walk::Walker,
 };
-use alloy_primitives::{U256, U512};
-use bellwether_evm::evm::{Executor, Moment, Status};
-use bellwether_fuzzer::Explored;
+use bellwether_evm::evm::{Call, Observation, Snapshot, Status};
+use bellwether_oracle::experiment::Access;
 use bellwether_world::{
-    harness::{Action, Harness},
-    input::{CallId, Field, Generator, InstanceId, Sequence, Setup, Transaction, Type},
+    harness::{Checkpoints, Harness},
+    input::{CallId, EnvStep, Sequence, Setup, Transaction},
+    world::STRANGER,
 };
-use rand::{
-    RngExt,
-    seq::{IndexedRandom, IteratorRandom},
+use rand::RngExt;
+use std::{
+    collections::{BTreeMap, BTreeSet, VecDeque},
+    sync::Arc,
 };
-use rand_chacha::ChaCha8Rng;
-use std::collections::{BTreeMap, BTreeSet};
 
 // These limits are heuristics.
-/// The gas for all worlds of a contract. Half of it is kept for the walks.
-pub(super) const GAS: u64 = 1_200_000_000;
-/// The gas that stands for the work around a call.
-const STEP_GAS: u64 = 50_000;
-/// The calls of one walk.
+/// The most replayed states that are kept, so that a common prefix runs once.
+const MAX_STATES: usize = 3_000;
+/// The most sequences that wait for their replay.
+const MAX_BACKLOG: usize = 4_000;
+/// The most calls in a sequence, and in one walk.
+const MAX_DEPTH: usize = 60;
 const WALK: usize = 24;
+/// The first calls of a function with the same effects that are all attacked. Of the later ones, one in this many is.
+const ALWAYS_ATTACKED: u32 = 6;
+const LATER_ATTACKS: u32 = 8;
+/// The calls that are tried in order to close a lock before one outflow.
+const LOCK_ATTEMPTS: usize = 2;
+/// The gas that stands for the work around a step that executes nothing.
+const IDLE_GAS: u64 = 50_000;
 
-/// The candidates that no call has refuted.
-pub(super) struct Survivors {
-    pub(super) candidates: Vec<Candidate>,
-    pub(super) quotes: Vec<Quote>,
-    /// The signatures of the contract's functions that succeeded, in a setup or after it.
-    pub(super) succeeded: BTreeSet<String>,
-}
-
-pub(super) struct Trial<'a> {
-    harness: &'a Harness,
-    terms: &'a [Term],
-    left: &'a mut Survivors,
-    reader: Reader<'a>,
-    executor: Executor,
-    /// The replayed states, each with the calls that were made from it and the indices of their results.
-    tree: Vec<(State, Vec<(&'a Transaction, usize)>)>,
-    roots: Vec<(&'a Setup, Option<usize>)>,
-    /// The successful calls of each function, with the states that they led to.
-    successes: BTreeMap<CallId, Vec<(&'a Transaction, usize)>>,
-    gas: u64,
-}
-
-impl<'a> Trial<'a> {
-    pub(super) fn run(
-        Explored { harness, sequences }: &'a Explored,
-        (terms, left): (&'a [Term], &'a mut Survivors),
-        rng: &mut ChaCha8Rng,
-        gas: u64,
-        stop: &dyn Fn() -> bool,
-    ) {
-        let (reader, mut executor) = (Reader::new(harness, terms), harness.executor());
-        executor.skip_annotations();
-        executor.keep_preimages(true);
-        let (tree, roots, successes) = Default::default();
-        let mut trial = Self { harness, terms, left, reader, executor, tree, roots, successes, gas: 0 };
-        let has_left = |trial: &Self, gas| trial.gas + trial.reader.gas < gas && !stop();
-        for sequence in sequences {
-            if has_left(&trial, gas / 2) {
-                trial.replay(sequence);
-            }
-        }
-        let accounts = harness.senders().into_iter().chain([trial.reader.account]).collect();
-        let generator = Generator::new(harness.calls.clone(), harness.senders(), accounts);
-        while has_left(&trial, gas) && trial.walk(&generator, rng).is_some() {}
+pub trait Observer {
+    /// Whether walks should prefer a call, and attack it every time.
+    fn favours(&self, _: &Observation) -> bool {
+        false
     }
 
-    fn replay(&mut self, sequence: &'a Sequence) -> Option<()> {
-        let known = self.roots.iter().find(|root| *root.0 == sequence.setup).map(|root| root.1);
-        let mut at = known.unwrap_or_else(|| self.deploy(&sequence.setup))?;
+    /// Called for each deployment, and for each successful call.
+    fn observe(&mut self, step: Step<'_>, reader: &mut Reader<'_>);
+
+    #[expect(private_interfaces, reason = "only this crate learns locks")]
+    fn observe_revert(&mut self, _function: String, _locks: Vec<Lock>) {}
+}
+
+/// A deployment or a successful call.
+pub struct Step<'a> {
+    /// `None` if it has changed no term.
+    pub observed: Option<ObservedCall>,
+    /// The state before it, the call and its output; `None` for a deployment.
+    pub(crate) execution: Option<(&'a Snapshot, &'a Call, &'a [u8])>,
+    pub(crate) state: &'a State,
+}
+
+impl Step<'_> {
+    /// The setup and the calls up to here.
+    pub fn sequence(&self) -> Sequence {
+        self.state.sequence()
+    }
+
+    /// `None` for a deployment.
+    pub fn transaction(&self) -> Option<&Transaction> {
+        self.state.last_call()
+    }
+}
+
+pub struct Trial {
+    harness: Arc<Harness>,
+    terms: Arc<Terms>,
+    cells: Cells,
+    progress: Progress,
+}
+
+struct Progress {
+    backlog: VecDeque<Sequence>,
+    /// The replayed states, each with the indices of those that follow it.
+    tree: Vec<(Arc<State>, Vec<usize>)>,
+    /// The index of the state after each setup; `None` if that fails.
+    roots: Vec<(Setup, Option<usize>)>,
+    checkpoints: Checkpoints,
+    walker: Walker,
+    /// How often each function has had some effects.
+    counts: BTreeMap<(CallId, BTreeSet<Effect>), u32>,
+    replay_gas: u64,
+    walk_gas: u64,
+}
+
+/// One turn of a trial.
+struct Turn<'a> {
+    progress: &'a mut Progress,
+    reader: Reader<'a>,
+    observer: &'a mut dyn Observer,
+}
+
+impl Trial {
+    pub fn new(harness: Arc<Harness>, terms: Arc<Terms>, seed: u64) -> Self {
+        let planned = Sequence { setup: harness.setup.clone(), transactions: Vec::new() };
+        let progress = Progress {
+            backlog: VecDeque::from([planned]),
+            tree: Vec::new(),
+            roots: Vec::new(),
+            checkpoints: Checkpoints::default(),
+            walker: Walker::new(&harness, seed),
+            counts: BTreeMap::new(),
+            replay_gas: 0,
+            walk_gas: 0,
+        };
+        Self { harness, terms, cells: Cells::default(), progress }
+    }
+
+    /// Queues sequences for a replay. A setup that leaves steps out is skipped, since anyone may then initialize the contract.
+    pub fn add(&mut self, sequences: impl IntoIterator<Item = Sequence>) {
+        let planned_steps = self.harness.setup.steps().len();
+        let whole = sequences.into_iter().filter(|sequence| sequence.setup.steps().len() >= planned_steps);
+        self.progress.backlog.extend(whole.take(MAX_BACKLOG.saturating_sub(self.progress.backlog.len())));
+    }
+
+    /// Like [`add`](Self::add), before all others.
+    pub fn add_urgent(&mut self, sequences: impl IntoIterator<Item = Sequence>) {
+        let waiting = self.progress.backlog.len();
+        self.add(sequences);
+        self.progress.backlog.rotate_left(waiting);
+    }
+
+    pub fn has_backlog(&self) -> bool {
+        !self.progress.backlog.is_empty()
+    }
+
+    /// The work so far, in gas.
+    pub fn gas(&self) -> u64 {
+        self.progress.replay_gas + self.progress.walk_gas
+    }
+
+    /// Works for about this much gas, half of it on replays. Returns the number of transactions.
+    pub fn run(&mut self, gas: u64, observer: &mut dyn Observer, stop: &dyn Fn() -> bool) -> u64 {
+        let reader = Reader::new(&self.harness, &self.terms, &mut self.cells, self.harness.executor());
+        let mut turn = Turn { progress: &mut self.progress, reader, observer };
+        while turn.reader.gas < gas && !stop() {
+            let start = turn.reader.gas;
+            let progress = &mut *turn.progress;
+            let is_replay_due = progress.replay_gas <= progress.walk_gas || !progress.walker.can_walk();
+            if let Some(sequence) = progress.backlog.pop_front_if(|_| is_replay_due) {
+                turn.replay(&sequence);
+                turn.progress.replay_gas += turn.reader.gas - start;
+            } else {
+                turn.walk();
+                turn.reader.gas += IDLE_GAS;
+                turn.progress.walk_gas += turn.reader.gas - start;
+            }
+        }
+        turn.reader.runs()
+    }
+}
+
+impl Turn<'_> {
+    fn replay(&mut self, sequence: &Sequence) {
+        let known = self.progress.roots.iter().find(|(setup, _)| *setup == sequence.setup).map(|(_, root)| *root);
+        let Some(root) = known.unwrap_or_else(|| self.deploy(&sequence.setup)) else { return };
+        let mut node = Some(root);
+        let mut state = self.progress.tree[root].0.clone();
         for transaction in &sequence.transactions {
-            if let Some((_, next)) = self.tree[at].1.iter().find(|it| it.0 == transaction) {
-                at = *next;
+            let tree = &self.progress.tree;
+            let children = node.map_or(&[][..], |node| &tree[node].1);
+            if let Some(child) = children.iter().find(|child| tree[**child].0.last_call() == Some(transaction)) {
+                node = Some(*child);
+                state = tree[*child].0.clone();
                 continue;
             }
-            let ((state, has_succeeded), next) = (self.step(&self.tree[at].0.clone(), transaction), self.tree.len());
-            if has_succeeded {
-                self.successes.entry(transaction.call).or_default().push((transaction, next));
-            }
-            self.tree[at].1.push((transaction, next));
-            self.tree.push((state, Vec::new()));
-            at = next;
+            state = self.step_and_attack(&state, transaction);
+            node = node.and_then(|parent| self.keep(parent, &state));
         }
-        Some(())
     }
 
-    fn deploy(&mut self, setup: &'a Setup) -> Option<usize> {
-        let mut state = self.reader.genesis();
-        let (_, deployed) = self.harness.set_up(&mut self.executor, setup, |step| {
+    /// Adds a state to the tree, unless that is full.
+    fn keep(&mut self, parent: usize, state: &Arc<State>) -> Option<usize> {
+        let tree = &mut self.progress.tree;
+        let index = tree.len();
+        (index < MAX_STATES).then(|| {
+            tree.push((state.clone(), Vec::new()));
+            tree[parent].1.push(index);
+            index
+        })
+    }
+
+    fn deploy(&mut self, setup: &Setup) -> Option<usize> {
+        if self.progress.tree.len() >= MAX_STATES {
+            return None;
+        }
+        let Reader { harness, terms, cells, account, executor, gas, .. } = &mut self.reader;
+        let (_, snapshot) = harness.set_up_from(executor, setup, &mut self.progress.checkpoints, |step| {
             // Most of a deployment's gas pays for its code, which takes no time.
-            self.gas += STEP_GAS + step.outcome.gas / 8;
-            state = self.reader.after(&state, step.after.clone(), &step.executor.observation().preimages);
-            if let (Action::Call(it), Status::Success) = (step.action, &step.outcome.status)
-                && it.call.target == InstanceId::MAIN
-            {
-                self.left.succeeded.insert(self.harness.calls.function(it.call).signature.clone());
-            }
+            *gas += IDLE_GAS + step.outcome.gas / 8;
+            name_writes(cells, terms, *account, [step.before, step.after], step.executor);
         });
-        let root = deployed.map(|snapshot| {
-            state.snapshot = snapshot;
-            // A test's setup may write to storage with cheatcodes.
-            if !self.harness.has_fixed_setup() {
-                let values = self.values(&state, state.snapshot.moment());
-                self.left.candidates.retain(|candidate| !candidate.is_false(&values));
-            }
-            self.tree.push((state, Vec::new()));
-            self.tree.len() - 1
+        let root = snapshot.map(|snapshot| {
+            let values = self.reader.values_in(&snapshot);
+            let observed = self.reader.deployment(&values);
+            let state = State::after_setup(setup, snapshot, values);
+            self.observer.observe(Step { observed, execution: None, state: &state }, &mut self.reader);
+            self.progress.walker.add_root(&state);
+            self.progress.tree.push((state, Vec::new()));
+            self.progress.tree.len() - 1
         });
-        self.roots.push((setup, root));
+        self.progress.roots.push((setup.clone(), root));
         root
     }
 
-    /// `None` if there is no state to start from, or nothing to call.
-    fn walk(&mut self, generator: &Generator, rng: &mut ChaCha8Rng) -> Option<()> {
-        let calls = &self.harness.calls;
-        let start = self.successes.values().choose(rng).and_then(|it| it.choose(rng)).map_or(0, |it| it.1);
-        let mut state = self.tree.get(start)?.0.clone();
-        self.gas += STEP_GAS;
-        for _ in 0..WALK {
-            let wants_own = rng.random_ratio(3, 4);
-            let known = self.successes.iter().filter(|(call, _)| !wants_own || call.target == InstanceId::MAIN);
-            let mut transaction = match known.choose(rng).and_then(|it| it.1.choose(rng)) {
-                Some((known, _)) if rng.random_ratio(7, 8) => Transaction::clone(known),
-                _ => generator.state_changing_transaction(rng)?,
-            };
-            match rng.random_range(0..4) {
-                0 => drop(generator.mutate_transaction(rng, &mut transaction)),
-                1 => transaction.put_in_place(transaction.sender, *generator.senders.choose(rng)?, calls),
-                _ => {}
-            }
-            // A stored word empties a position or meets a limit, and a part of it leaves remainders.
-            let function = calls.function(transaction.call);
-            let is_amount = |field: &Field| match field {
-                Field::Argument { .. } => field.leaf(function).is_some_and(|it| matches!(it, Type::Uint(_))),
-                _ => *field == Field::Value,
-            };
-            let field = transaction.words(calls).into_iter().map(|word| word.0).filter(is_amount).choose(rng);
-            if let Some(field) = field.filter(|_| rng.random()) {
-                let stored = BTreeSet::from_iter(state.snapshot.words(self.reader.account)).into_iter().choose(rng);
-                let drawn = U256::from(rng.random::<u64>() >> rng.random_range(0..60));
-                let word = stored.filter(|_| rng.random()).map_or(drawn, |it| it / U256::from(rng.random_range(1..4)));
-                generator.set_word(&mut transaction, &field, word);
-            }
-            if calls.restrict(&mut transaction) && !self.harness.is_test_call(transaction.call) {
-                state = self.step(&state, &transaction).0;
+    fn walk(&mut self) {
+        let Some(mut state) = self.progress.walker.start() else { return };
+        for _ in 0..WALK.min(MAX_DEPTH.saturating_sub(state.depth)) {
+            let Some(transaction) = self.progress.walker.next_call(self.reader.harness, &state) else { continue };
+            let next = self.step_and_attack(&state, &transaction);
+            // A reverted call would only lengthen the sequence.
+            if !Arc::ptr_eq(&next.values, &state.values) {
+                state = next;
             }
         }
-        Some(())
     }
 
-    /// Runs a call, and shows it to the candidates. Returns the next state, and whether a state-changing function succeeded.
-    fn step(&mut self, before: &State, transaction: &Transaction) -> (State, bool) {
-        let (harness, account) = (self.harness, self.reader.account);
-        let call = harness.call(Action::Call(transaction), before.snapshot.moment());
-        let outcome = self.executor.execute(&before.snapshot, &call);
-        self.gas += STEP_GAS + outcome.gas;
-        let after = self.reader.after(before, self.executor.commit(), &self.executor.observation().preimages);
-        let function = harness.calls.function(transaction.call);
-        if outcome.status != Status::Success || !function.can_change_state() || harness.is_test_call(transaction.call) {
-            return (after, false);
+    /// Runs a call, attacks it if it is due, and returns the next state.
+    fn step_and_attack(&mut self, before: &Arc<State>, transaction: &Transaction) -> Arc<State> {
+        let mut executed = self.execute(before, transaction);
+        let state = before.then(transaction, executed.snapshot.clone(), executed.values.clone());
+        if executed.outcome.status != Status::Success {
+            return state;
         }
-        let is_own = transaction.call.target == InstanceId::MAIN;
-        if is_own {
-            self.left.succeeded.insert(function.signature.clone());
-            self.left
-                .quotes
-                .retain_mut(|quote| quote.survives(&mut self.reader, &before.snapshot, &call, &outcome.output));
+        let harness = self.reader.harness;
+        let is_favoured = self.observer.favours(self.reader.executor.observation());
+        let effects = executed.observed.as_ref().map(|observed| observed.effects.clone()).unwrap_or_default();
+        let count = self.progress.counts.entry((transaction.call, effects.clone())).or_default();
+        *count += 1;
+        let is_early = *count <= ALWAYS_ATTACKED;
+        if harness.calls.can_change_state(transaction.call) && !harness.is_test_call(transaction.call) {
+            let writes = executed.observed.iter().flat_map(|observed| &observed.writes);
+            let may_close_lock = writes.clone().any(|write| Lock::may_close(self.reader.terms, write));
+            self.progress.walker.add(&state, is_early, is_favoured, may_close_lock);
         }
-        if is_own || self.executor.observation().writes.iter().any(|write| write.address == account) {
-            let [old, new] = [before, &after].map(|it| self.values(it, call.moment));
-            let sender = U512::from_be_slice(call.sender.as_slice());
-            let change = Change { call: is_own.then_some((&function.signature, sender)), before: &old, after: &new };
-            // That a copy of the clock never falls says nothing about the contract.
-            let is_clock = |at: usize| {
-                old[at] != new[at]
-                    && new[at].is_some_and(|it| {
-                        [call.moment.timestamp, call.moment.number].map(U512::from).contains(&it.number)
-                    })
-            };
-            self.left.candidates.retain_mut(|candidate| {
-                candidate.survives(&change) && !(candidate.relation == Relation::Rises && is_clock(candidate.terms[0]))
-            });
+
+        let is_due = is_early || is_favoured || self.progress.walker.rng.random_ratio(1, LATER_ATTACKS);
+        let is_attacked = is_due && !effects.is_empty() && transaction.sender != STRANGER;
+        if is_attacked && let Some(observed) = &mut executed.observed {
+            observed.access = Some(self.repeat_as_stranger(before, transaction));
         }
-        (after, true)
+        let access = executed.observed.as_ref().and_then(|observed| observed.access);
+        self.show(before, executed, &state);
+        if is_attacked && effects.iter().any(|effect| effect.is_outflow(self.reader.terms)) {
+            self.repeat_behind_locks(before, transaction, access);
+        }
+        state
     }
 
-    /// The values of the terms that are still in a candidate.
-    fn values(&mut self, state: &State, moment: Moment) -> Vec<Option<Value>> {
-        let mut is_used = vec![false; self.terms.len()];
-        self.left.candidates.iter().flat_map(|candidate| &candidate.terms).for_each(|at| is_used[*at] = true);
-        (0..self.terms.len()).map(|at| is_used[at].then(|| self.reader.value(at, state, moment)).flatten()).collect()
+    /// Lets a stranger repeat the call that has just run, and returns why it cannot.
+    fn repeat_as_stranger(&mut self, before: &Arc<State>, transaction: &Transaction) -> Access {
+        let passed = self.reader.executor.observation().branches.clone();
+        let mut access = None;
+        for copy in copies_by_stranger(&self.reader.harness.calls, transaction) {
+            let executed = self.reader.execute(&before.snapshot, &before.values, &copy);
+            if executed.observed.is_some() {
+                access = Some(Access::Public);
+                let state = before.then(&copy, executed.snapshot.clone(), executed.values.clone());
+                self.show(before, executed, &state);
+            } else if access.is_none() {
+                let denied = &self.reader.executor.observation().branches;
+                access = Some(Access::of_denied(transaction.sender, &passed, denied));
+            }
+        }
+        access.unwrap_or(Access::Public)
+    }
+
+    /// Repeats an outflow without its wait, and after calls that may close a lock.
+    fn repeat_behind_locks(&mut self, before: &Arc<State>, outflow: &Transaction, access: Option<Access>) {
+        if outflow.env != EnvStep::default() {
+            self.step(before, &Transaction { env: EnvStep::default(), ..outflow.clone() }, access);
+        }
+        for _ in 0..LOCK_ATTEMPTS {
+            if let Some(closing) = self.progress.walker.closing_call()
+                && let Some(locked) = self.step(before, &closing, None)
+            {
+                self.step(&locked, outflow, access);
+            }
+        }
+    }
+
+    /// Runs a call without attacks. Returns the next state if it succeeds.
+    fn step(&mut self, before: &Arc<State>, transaction: &Transaction, access: Option<Access>) -> Option<Arc<State>> {
+        let mut executed = self.execute(before, transaction);
+        if executed.outcome.status != Status::Success {
+            return None;
+        }
+        if let Some(observed) = &mut executed.observed {
+            observed.access = access;
+        }
+        let state = before.then(transaction, executed.snapshot.clone(), executed.values.clone());
+        self.show(before, executed, &state);
+        Some(state)
+    }
+
+    fn execute(&mut self, before: &State, transaction: &Transaction) -> Executed {
+        let executed = self.reader.execute(&before.snapshot, &before.values, transaction);
+        if executed.outcome.status == Status::Revert && transaction.is_plain() {
+            let locks = Lock::blocking(&self.reader, &before.snapshot, &executed.call);
+            if !locks.is_empty() {
+                self.observer.observe_revert(self.reader.function_name(transaction), locks);
+            }
+        }
+        executed
+    }
+
+    fn show(&mut self, before: &State, executed: Executed, state: &State) {
+        let execution = Some((&before.snapshot, &executed.call, &executed.outcome.output[..]));
+        self.observer.observe(Step { observed: executed.observed, execution, state }, &mut self.reader);
     }
 }

@@ -5,6 +5,7 @@ use anyhow::{Context, Result, ensure};
 use bellwether_source::compile::{default_cache, project_folder};
 use serde_json::Value;
 use std::{
+    collections::BTreeSet,
     fs,
     path::{Path, PathBuf},
     process::{Command, Output},
@@ -23,6 +24,8 @@ pub(crate) struct Verdict {
     pub(crate) seconds: f64,
     /// The time after the working tree was compiled.
     pub(crate) search_seconds: f64,
+    /// The learned rules that it reports, in words.
+    pub(crate) broken_rules: Vec<String>,
 }
 
 impl<'a> Checkout<'a> {
@@ -60,6 +63,38 @@ impl<'a> Checkout<'a> {
         copy_folder(&self.folder.path().join("warm"), &self.cache())
     }
 
+    /// Forgets what was found since the warm-up, except the rules of the base.
+    pub(crate) fn restore_cache_with_rules(&self) -> Result<()> {
+        let (learned, kept) = (self.cache().join("rules"), self.folder.path().join("warm/rules"));
+        if learned.exists() {
+            let _ = fs::remove_dir_all(&kept);
+            copy_folder(&learned, &kept)?;
+        }
+        self.restore_cache()
+    }
+
+    pub(crate) fn forget_rules(&self) {
+        let _ = fs::remove_dir_all(self.cache().join("rules"));
+        let _ = fs::remove_dir_all(self.folder.path().join("warm/rules"));
+    }
+
+    /// Prints how many of some reported rules a longer attack on the base keeps, and each that it does not. The working tree
+    /// must still have an edit of their contract.
+    pub(crate) fn attack_rules(&self, rules: &BTreeSet<String>, options: &[&str]) -> Result<()> {
+        let Some(factor) = self.arguments.attack_rules.filter(|_| !rules.is_empty()) else { return Ok(()) };
+        self.forget_rules();
+        let mut command = self.command(&[&["check"], options].concat());
+        command.env("BELLWETHER_RULE_EFFORT", factor.to_string()).env("BELLWETHER_SEED_STREAM", "1");
+        let log = command.env("BELLWETHER_LOG", "bellwether_server::baseline=debug").output()?.stderr;
+        let log = String::from_utf8_lossy(&log);
+        let learned = String::from_iter(log.lines().filter(|line| line.contains("rules of ")));
+        let lost = Vec::from_iter(rules.iter().filter(|rule| !learned.contains(*rule)));
+        eprintln!("  {} of {} reported rules survive {factor} times the work", rules.len() - lost.len(), rules.len());
+        lost.iter().for_each(|rule| eprintln!("    lost: {rule}"));
+        self.forget_rules();
+        Ok(())
+    }
+
     /// Runs the check, and prints why it fails.
     pub(crate) fn check(&self, label: &str, options: &[&str]) -> Result<Verdict> {
         let started = Instant::now();
@@ -78,12 +113,14 @@ impl<'a> Checkout<'a> {
         let is_new =
             |it: &&Value| it.get("known").is_none() && (it["severity"] == "error" || it["severity"] == "warning");
         let opened = list("changes").filter(|change| change["kind"] == "access-opened");
-        for finding in list("findings").chain(opened).filter(is_new).take(3) {
+        let broken = Vec::from_iter(list("changes").filter(|change| change["kind"] == "broken-rule"));
+        for finding in list("findings").chain(broken.iter().copied()).chain(opened).filter(is_new).take(3) {
             let kind = finding.get("oracle").unwrap_or(&finding["kind"]);
             eprintln!("    {kind} {}:{}: {:.200}", finding["file"], finding["line"], finding["message"].to_string());
         }
         list("broken_files").take(3).for_each(|file| eprintln!("    {file} does not compile"));
-        Ok(Verdict { has_passed, seconds, search_seconds })
+        let broken_rules = broken.iter().filter_map(|change| rule_in(change["message"].as_str()?)).collect();
+        Ok(Verdict { has_passed, seconds, search_seconds, broken_rules })
     }
 
     /// The seconds of `forge test`; `None` without forge.
@@ -95,7 +132,7 @@ impl<'a> Checkout<'a> {
         Ok(Some(started.elapsed().as_secs_f64()))
     }
 
-    fn root(&self) -> PathBuf {
+    pub(crate) fn root(&self) -> PathBuf {
         self.folder.path().join("project")
     }
 
@@ -104,10 +141,15 @@ impl<'a> Checkout<'a> {
     }
 
     fn bellwether(&self, arguments: &[&str]) -> Result<Output> {
+        Ok(self.command(arguments).output()?)
+    }
+
+    fn command(&self, arguments: &[&str]) -> Command {
         let own = Path::new(env!("CARGO_BIN_EXE_bellwether"));
         let mut command = Command::new(self.arguments.bellwether.as_deref().unwrap_or(own));
         command.args(arguments).args(["--seed", &self.arguments.seed.to_string()]);
-        Ok(command.current_dir(self.root()).output()?)
+        command.args(self.arguments.workers.map(|workers| format!("--workers={workers}"))).current_dir(self.root());
+        command
     }
 }
 
@@ -115,6 +157,12 @@ impl Drop for Checkout<'_> {
     fn drop(&mut self) {
         let _ = fs::remove_dir_all(self.cache());
     }
+}
+
+/// The rule that the message of a change names.
+fn rule_in(message: &str) -> Option<String> {
+    let (_, rest) = message.split_once(" breaks ")?;
+    Some(rest.rsplit_once(", which held at ")?.0.to_owned())
 }
 
 fn copy_folder(from: &Path, to: &Path) -> Result<()> {

@@ -6,10 +6,13 @@
 //! NAME.plants/*.patch    mistakes in the last commit
 //! NAME.recordings/       the recordings of the last commit, if the tests are in JavaScript
 //! ```
+//!
+//! A project with a list in `projects/` needs only its repository, with the tags `base`, `good/*` and `faulty/*`.
 
 #![allow(clippy::disallowed_macros, reason = "a benchmark's output is not the protocol")]
 
 mod checkout;
+mod listed;
 
 use anyhow::{Context, Result};
 use checkout::{Checkout, Verdict};
@@ -31,6 +34,12 @@ struct Arguments {
     parts: Vec<Part>,
     #[arg(long, default_value_t = 1)]
     seed: u64,
+    /// Learns the rules of the base again with this many times the work, and prints each reported rule that is then lost.
+    #[arg(long, value_name = "FACTOR")]
+    attack_rules: Option<u64>,
+    /// Passed to the check.
+    #[arg(long)]
+    workers: Option<usize>,
     /// A program that takes a project's folder and forge's arguments. With it, `forge test` is timed on each project's first mistakes.
     #[arg(long)]
     forge: Option<PathBuf>,
@@ -50,6 +59,11 @@ enum Part {
     WithTests,
     /// Each mistake, once the tests are deleted.
     WithoutTests,
+    /// Each mistake of the project's list.
+    Listed,
+    /// Each commit that is tagged as good, or as faulty, against its parent.
+    Good,
+    Faulty,
 }
 
 /// How many mistakes of a project are also given to forge.
@@ -57,8 +71,10 @@ const TIMED_WITH_FORGE: usize = 4;
 
 fn main() -> Result<()> {
     let arguments = Arguments::parse();
-    println!("| project | part | checks | failed | median when it fails | median when it passes | of that, search |");
-    println!("|---|---|---|---|---|---|---|");
+    println!(
+        "| project | part | checks | failed | by a rule | median when it fails | when it passes | of that, search |"
+    );
+    println!("|---|---|---|---|---|---|---|---|");
     for project in entries(&arguments.folder)?.into_iter().filter(|folder| folder.join(".git").exists()) {
         let name = name_of(&project);
         if !arguments.only.is_empty() && !arguments.only.iter().any(|prefix| name.starts_with(prefix)) {
@@ -70,6 +86,9 @@ fn main() -> Result<()> {
                 Part::Commits => commits(&checkout),
                 Part::WithTests => with_tests(&checkout, &project),
                 Part::WithoutTests => without_tests(&checkout, &project),
+                Part::Listed => listed::mistakes(&checkout, &name),
+                Part::Good => listed::tagged(&checkout, "good/*"),
+                Part::Faulty => listed::tagged(&checkout, "faulty/*"),
             };
             print_row(&name, *part, &verdicts.with_context(|| name.clone())?);
         }
@@ -132,7 +151,8 @@ fn print_row(project: &str, part: Part, verdicts: &[Verdict]) {
         median(passed.iter().map(|verdict| verdict.seconds)),
         median(passed.iter().map(|verdict| verdict.search_seconds)),
     ];
-    println!("| {project} | {part:?} | {} | {} | {} |", verdicts.len(), failed.len(), times.join(" | "));
+    let by_rule = failed.iter().filter(|verdict| !verdict.broken_rules.is_empty()).count();
+    println!("| {project} | {part:?} | {} | {} | {by_rule} | {} |", verdicts.len(), failed.len(), times.join(" | "));
 }
 
 fn median(seconds: impl Iterator<Item = f64>) -> String {

@@ -1,4 +1,4 @@
-//! Compares behaviour, storage layouts and findings with a base revision.
+//! Compares behaviour, rules, storage layouts and findings with a base revision.
 
 mod base;
 mod behaviour;
@@ -8,6 +8,8 @@ mod layouts;
 mod outer;
 mod packages;
 mod revision;
+mod rule_cache;
+mod rules;
 mod settings;
 mod snapshot;
 
@@ -16,4 +18,6 @@ pub(crate) use differences::Differences;
 pub(crate) use findings::OldFindings;
 pub(crate) use layouts::LayoutBaseline;
 pub(crate) use revision::{Baseline, Texts, commit, first_error, without_via_ir};
+pub(crate) use rule_cache::RuleCache;
+pub(crate) use rules::{BaseRules, Resources, learn_from};
 pub(crate) use snapshot::Snapshot;

@@ -144,6 +144,13 @@ impl Baseline {
         self.texts.get(&source.path).is_some_and(|text| !text.lines().eq(source.text.lines()))
     }
 
+    /// The files of a build that the baseline lacks, or has with another text.
+    pub(crate) fn changed_in(&self, build: &Build) -> BTreeSet<PathBuf> {
+        let is_new = |source: &Source| !source.foreign && !self.texts.contains_key(&source.path);
+        let changed = build.sources.iter().filter(|source| self.differs(source) || is_new(source));
+        changed.map(|source| source.path.clone()).collect()
+    }
+
     /// The baseline's production files that differ on disk.
     pub(crate) fn edited(&self, project: &Project) -> impl Iterator<Item = PathBuf> {
         project.files().into_iter().filter(|path| {
@@ -197,6 +204,7 @@ impl Baseline {
 }
 
 /// Some files of a baseline, ready to be compiled.
+#[derive(Clone)]
 pub(super) struct Job {
     pub(super) project: Project,
     pub(super) files: Vec<PathBuf>,

@@ -43,7 +43,8 @@ impl Finished<'_> {
             report.add_traces(name, campaign, false);
         }
         self.judge_findings(report);
-        let diff = campaign.diff_report();
+        let mut diff = campaign.diff_report();
+        diff.not_compared.extend_from_slice(&self.outcome.unchecked_rules);
         if self.outcome.early_end.is_none() {
             result.add_dead_functions(dead_functions(campaign, &diff.changes));
         }

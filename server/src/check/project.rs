@@ -21,7 +21,7 @@ use anyhow::{Context, Result};
 use bellwether_campaign::{Campaign, Round};
 use bellwether_fuzzer::Options;
 use bellwether_report::{Report, check::CheckOutput};
-use bellwether_search::corpus::store::CorpusStore;
+use bellwether_search::{corpus::store::CorpusStore, tuning::overrides::rule_effort};
 use bellwether_source::compile::{Build, ContractId, Timeouts, Toolchain, cache_folder};
 use bellwether_world::harness::HarnessKind;
 use std::{
@@ -132,7 +132,7 @@ impl ProjectCheck<'_> {
             None
         };
         let started = Instant::now();
-        let time = self.arguments.seconds.map_or(MAX_TIME, Duration::from_secs);
+        let time = self.arguments.seconds.map_or(MAX_TIME * rule_effort() as u32, Duration::from_secs);
         let mut deadline = Deadline::new(Some(time), &self.setup.interrupted);
         deadline.start_if(true);
         rebase(&campaign, (build, project, 1), &deadline, || {})?;
@@ -145,6 +145,8 @@ impl ProjectCheck<'_> {
             breakage,
             deadline: &deadline,
             base,
+            rules: None,
+            compiler: &|| self.setup.compiler(),
             outcome: Outcome::default(),
         };
         let outcome = search.run(match (pass, self.arguments.seconds) {
@@ -208,7 +210,11 @@ impl ProjectCheck<'_> {
         let compiler = self.setup.compiler();
         let (sender, receiver) = std::sync::mpsc::channel();
         // The receiver is gone once the run is over.
-        let compile = move || drop(sender.send(baseline.build_for(&project, &build, || compiler)));
+        let compile = move || {
+            let before = baseline.build_for(&project, &build, || compiler);
+            let with_rules = |before: Arc<Build>| (baseline.rules(&project, &build, &before), before);
+            drop(sender.send(before.map(|before| before.map(with_rules))));
+        };
         std::thread::Builder::new().name("baseline".to_owned()).spawn(compile).context("cannot start a thread")?;
         Ok(Some(receiver))
     }

@@ -5,14 +5,17 @@ use super::{
     affected::Affected,
     breakage::{Breakage, dead_functions},
 };
-use crate::deadline::Deadline;
+use crate::{
+    baseline::{BaseRules, Resources},
+    deadline::Deadline,
+};
 use anyhow::Result;
-use bellwether_campaign::{Campaign, Round};
+use bellwether_campaign::{Campaign, Pool, Round};
 use bellwether_fuzzer::{
     verdict::{SkipKind, Test},
     work::SECOND,
 };
-use bellwether_source::compile::{Build, ContractId};
+use bellwether_source::compile::{Build, Compiler, ContractId};
 use std::{
     collections::BTreeSet,
     ops::ControlFlow::{self, Break, Continue},
@@ -27,6 +30,8 @@ const ROUND: u64 = SECOND / 4;
 /// The rounds of search that an edit of production code gets, and the most if its comparison stays inconclusive.
 const MIN_ROUNDS: usize = 6;
 const MAX_ROUNDS: usize = 20;
+/// The rounds for the rules of the base. Each is followed by a search that may reach more of the edit.
+const RULE_ROUNDS: usize = 6;
 /// The rounds for each contract if there is no base.
 const ROUNDS_PER_CONTRACT: usize = 4;
 /// The most rounds for invariant tests, which otherwise get as many calls as under forge.
@@ -34,8 +39,8 @@ const INVARIANT_ROUNDS: usize = 16;
 /// The most work for shrinking a finding that would fail the check.
 const SHRINKING: u64 = 8 * SECOND;
 
-/// The base's build for the diff, once it is compiled. `None` if no production code differs.
-pub(super) type BaseBuild = Receiver<Result<Option<Arc<Build>>>>;
+/// The base's rules and its build for the diff, once that is compiled. `None` if no production code differs.
+pub(super) type BaseBuild = Receiver<Result<Option<(BaseRules, Arc<Build>)>>>;
 
 /// Why a search ended before its work was done.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,6 +64,8 @@ pub(super) struct Outcome {
     pub(super) is_cut_short: bool,
     /// Why the base has no build.
     pub(super) base_error: Option<String>,
+    /// The contracts whose rules were not checked, each with the reason.
+    pub(super) unchecked_rules: Vec<String>,
     /// Whether the base has turned out to have the same production code, so that only the tests need to run.
     pub(super) has_same_bytecode: bool,
 }
@@ -71,6 +78,9 @@ pub(super) struct Search<'a> {
     pub(super) deadline: &'a Deadline,
     /// `None` once the diff has started, or if there is none.
     pub(super) base: Option<BaseBuild>,
+    /// Set from the start of the diff until that of the check of rules.
+    pub(super) rules: Option<BaseRules>,
+    pub(super) compiler: &'a dyn Fn() -> Compiler,
     pub(super) outcome: Outcome,
 }
 
@@ -83,6 +93,11 @@ impl Search<'_> {
         }
         if early_end.is_none() && extent == Extent::UntilDeadline && self.fuzz_on() == Break(EarlyEnd::Breakage) {
             early_end = Some(EarlyEnd::Breakage);
+        }
+        if early_end == Some(EarlyEnd::Time) && self.rules.is_some() && !self.campaign.edited_contracts().is_empty() {
+            self.outcome
+                .unchecked_rules
+                .push("no rules were checked: the time ran out; allow more `--seconds`".to_owned());
         }
         // The user's own time replaces the default work, but not the tests or the comparison.
         let is_enough = extent == Extent::UntilDeadline && has_run_tests && self.base.is_none();
@@ -120,6 +135,11 @@ impl Search<'_> {
             self.round(Round::Search(changed.clone()), ROUND)?;
             self.start_diff()?;
             self.round(Round::Diff, if is_open { ROUND } else { ROUND / 2 })?;
+            if number + 1 == least {
+                self.check_rules(&changed)?;
+            } else {
+                self.round(Round::Rules, ROUND / 2)?;
+            }
         }
         for _ in 0..INVARIANT_ROUNDS {
             if !self.round(Round::Search(self.short_invariant_suites(&changed)), ROUND)? {
@@ -129,11 +149,32 @@ impl Search<'_> {
         self.judge_findings()
     }
 
+    /// Learns the base's rules, unless they are cached, and looks for calls that break them.
+    fn check_rules(&mut self, changed: &BTreeSet<ContractId>) -> ControlFlow<EarlyEnd> {
+        let Some(rules) = self.rules.take() else { return Continue(()) };
+        let resources = Resources {
+            compiler: self.compiler,
+            pool: &Pool::new(false),
+            workers: self.campaign.options().workers,
+            may_go_on: &|| self.check_time().is_continue(),
+        };
+        self.outcome.unchecked_rules = rules.check(self.campaign, &resources);
+        self.check_time()?;
+        for _ in 0..RULE_ROUNDS {
+            if !self.round(Round::Rules, ROUND)? {
+                break;
+            }
+            self.round(Round::Search(changed.clone()), ROUND / 2)?;
+        }
+        Continue(())
+    }
+
     /// Uses the rest of the time that the user has set.
     fn fuzz_on(&self) -> ControlFlow<EarlyEnd> {
         let changed = self.affected.changed(self.campaign);
         while self.round(Round::Search(changed.clone()), 4 * ROUND)? {
             self.round(Round::Diff, ROUND)?;
+            self.round(Round::Rules, ROUND)?;
         }
         Continue(())
     }
@@ -221,10 +262,13 @@ impl Search<'_> {
                     self.outcome.base_error = Some("internal error; report it".to_owned());
                 }
                 Ok(Err(error)) => self.outcome.base_error = Some(format!("{error:#}")),
-                Ok(Ok(Some(before))) if self.affected.has_same_bytecode(&before) => {
+                Ok(Ok(Some((_, before)))) if self.affected.has_same_bytecode(&before) => {
                     self.outcome.has_same_bytecode = true;
                 }
-                Ok(Ok(Some(before))) => self.campaign.compare(before, self.build, || ()),
+                Ok(Ok(Some((rules, before)))) => {
+                    self.campaign.compare(before, self.build, || ());
+                    self.rules = Some(rules);
+                }
                 Ok(Ok(None)) => {}
             }
             self.base = None;

@@ -52,7 +52,7 @@ impl Shown<'_> {
             }),
             code: Some(NumberOrString::String(BEHAVIOUR.to_owned())),
             source: Some("bellwether".to_owned()),
-            message: format!("behaviour changed: {}", change.message.replace('`', "")),
+            message: format!("{}{}", change.prefix(), change.message.replace('`', "")),
             ..Diagnostic::default()
         }
     }

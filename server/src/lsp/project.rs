@@ -8,6 +8,7 @@ pub(super) mod builder;
 mod comparer;
 pub(super) mod event;
 mod handlers;
+mod learner;
 pub(super) mod measured;
 pub(super) mod mutation;
 pub(super) mod results;

@@ -6,6 +6,7 @@ mod beside_forge;
 mod git;
 mod hook;
 mod old_or_new;
+mod rules;
 
 use crate::{
     base::Repository,

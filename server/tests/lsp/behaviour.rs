@@ -64,7 +64,7 @@ fn without_git_a_change_since_opening_is_shown_pinned_and_accepted() {
     client.shut_down_while_fuzzing();
 }
 
-fn git(project: &Project, words: &str) {
+pub(crate) fn git(project: &Project, words: &str) {
     let words = format!("-c user.name=test -c user.email=test@example.org -c commit.gpgsign=false {words}");
     assert!(Command::new("git").args(words.split(' ')).current_dir(project.root()).output().unwrap().status.success());
 }

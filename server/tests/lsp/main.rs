@@ -39,6 +39,7 @@ mod one_test;
 mod properties;
 mod protocol;
 mod restart;
+mod rules;
 mod settings;
 mod soak;
 mod traces;

@@ -4,8 +4,9 @@ use super::model::Campaign;
 use crate::pool::{differ::Differ, task::Task};
 use bellwether_diff::{Diff, DiffReport};
 use bellwether_evm::code::Programs;
-use bellwether_source::compile::Build;
-use std::sync::Arc;
+use bellwether_rules::RuleSet;
+use bellwether_source::compile::{Build, ContractId};
+use std::{collections::BTreeSet, sync::Arc};
 
 impl Campaign {
     /// Compares the behaviour of `build` with `baseline`, until the next rebase or call. Finds nothing unless the campaign was last
@@ -27,6 +28,9 @@ impl Campaign {
         let wanted = Arc::new(());
         let replaced = self.diff.lock().replace((diff.clone(), wanted.clone()));
         let earlier_diff = replaced.as_ref().map(|(diff, _)| diff.as_ref());
+        if let Some(earlier) = earlier_diff {
+            diff.keep_breaches_of(earlier);
+        }
 
         let cleared = Vec::from_iter(self.retired.lock().values().flat_map(|session| session.findings()));
 
@@ -40,6 +44,31 @@ impl Campaign {
             (harness.suite().is_none(), harness.has_fixed_setup())
         });
         self.queue.add(generation, differs.into_iter().map(|differ| Task::diff(differ, generation)).collect());
+    }
+
+    /// The production contracts whose code the current comparison finds changed, as contracts of its baseline.
+    pub fn edited_contracts(&self) -> BTreeSet<ContractId> {
+        let Some((diff, _)) = self.diff.lock().clone() else { return BTreeSet::new() };
+        let sessions = self.sessions().clone();
+        let products = sessions.values().filter(|session| !session.is_support());
+        products.filter_map(|session| diff.edited_contract(&session.harness)).collect()
+    }
+
+    /// Checks the edits against the rules that a `contract` of the `baseline` has kept. Messages call the baseline `name`. Does
+    /// nothing unless the current comparison is with that baseline.
+    pub fn check_rules(&self, baseline: &Build, name: &str, contract: ContractId, rules: &RuleSet) {
+        let (generation, sessions) = {
+            let _rebasing = self.lock_rebase();
+            (self.queue.generation(), self.sessions().clone())
+        };
+        let Some((diff, wanted)) = self.diff.lock().clone().filter(|(diff, _)| diff.is_with(baseline)) else { return };
+        let edited = sessions.into_values().filter(|session| diff.edited_contract(&session.harness) == Some(contract));
+        let edited = Vec::from_iter(edited);
+        if edited.first().is_some_and(|session| diff.add_rules(session.harness.contract, rules, name)) {
+            let differs =
+                edited.into_iter().filter_map(|it| Differ::of_rules(it, diff.clone(), Arc::downgrade(&wanted)));
+            self.queue.add(generation, differs.map(|differ| Task::diff(differ, generation)).collect());
+        }
     }
 
     /// Gives the comparison most of the work, for a campaign whose findings are not reported.

@@ -195,6 +195,16 @@ impl Campaign {
         !self.queue.is_paused() && sessions.iter().any(|session| session.is_searching_edit())
     }
 
+    /// Whether other work may start without keeping the user waiting, or running while they have paused the fuzzers.
+    pub fn has_spare_time(&self) -> bool {
+        !self.queue.is_paused() && !self.is_searching_edit()
+    }
+
+    /// The file that the user last looked at.
+    pub fn open_file(&self) -> Option<std::path::PathBuf> {
+        self.queue.looked()
+    }
+
     /// How the work was divided since the code last changed.
     pub fn usage(&self) -> Usage {
         self.queue.usage()

@@ -13,6 +13,8 @@ pub enum Round {
     Search(BTreeSet<ContractId>),
     /// The behaviour diff.
     Diff,
+    /// The search for calls that break learned rules.
+    Rules,
     /// Slow shrinking, and slow replays of stored findings.
     Findings,
 }
@@ -26,7 +28,9 @@ impl Round {
             (_, Work::Diff(_)) if !task.fuzzes() => return true,
             (Self::Tests(contracts), Work::Fuzz(_)) => contracts.contains(&contract) && !task.searches(),
             (Self::Search(contracts), Work::Fuzz(_) | Work::Shrink(_)) => contracts.contains(&contract),
-            (Self::Diff, Work::Diff(_)) | (Self::Findings, Work::Shrink(_)) => true,
+            (Self::Diff, Work::Diff(differ)) => !differ.checks_rules(),
+            (Self::Rules, Work::Diff(differ)) => differ.checks_rules(),
+            (Self::Findings, Work::Shrink(_)) => true,
             _ => false,
         };
         is_its_kind && work_left > 0

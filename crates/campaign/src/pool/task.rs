@@ -106,7 +106,7 @@ impl Task {
         match &self.work {
             Work::Fuzz(_) => true,
             Work::Shrink(_) => false,
-            Work::Diff(differ) => !differ.search.is_shrinking(),
+            Work::Diff(differ) => !differ.is_shrinking(),
         }
     }
 

@@ -18,6 +18,8 @@ pub enum Assertion {
     Balance(Address, U256),
     /// An account, a slot and its word.
     Stores(Address, U256, U256),
+    /// A relation between values in the state.
+    Holds(Law),
     /// The call emits exactly these events.
     Emits(Vec<Log>),
     /// Of these events of the call, the one at this index matters.
@@ -56,6 +58,7 @@ impl Assertion {
             Self::Stores(account, slot, word) => {
                 Some(Law::equal(Place::slot(account, slot).after(), Term::Number(word)))
             }
+            Self::Holds(ref law) => Some(law.clone()),
             _ => None,
         }
     }

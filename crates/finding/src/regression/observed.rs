@@ -106,9 +106,11 @@ impl Ended<'_> {
             Assertion::Event(_, at) => {
                 logs.get(*at).into_iter().flat_map(of_log).map(|word| self.unmoved(word)).collect()
             }
-            Assertion::Ends(_, None) | Assertion::Balance(..) | Assertion::Stores(..) | Assertion::Prepared => {
-                Vec::new()
-            }
+            Assertion::Ends(_, None)
+            | Assertion::Balance(..)
+            | Assertion::Stores(..)
+            | Assertion::Holds(_)
+            | Assertion::Prepared => Vec::new(),
         }
     }
 }

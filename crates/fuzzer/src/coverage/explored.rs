@@ -1,18 +1,13 @@
-//! [`Explored`] is a copy of a session's corpus, for analyses that run beside the campaign.
+//! Copies the corpus of a contract's sessions, for analyses that run beside the campaign.
 
 use super::survey::ContractSurvey;
+use bellwether_rules::Explored;
 use bellwether_search::corpus::Shared;
-use bellwether_world::{harness::Harness, input::Sequence};
+use bellwether_world::input::Sequence;
 use std::sync::{Arc, Weak};
 
 /// The most corpus entries that are copied from one session. Heuristic.
 const MAX_SEQUENCES: usize = 4_000;
-
-pub struct Explored {
-    pub harness: Arc<Harness>,
-    /// The planned setup, the findings, and then the corpus, starting with the entries that added coverage.
-    pub sequences: Vec<Sequence>,
-}
 
 impl ContractSurvey {
     /// The corpus of each world of the contract whose session still exists.

@@ -130,7 +130,7 @@ impl Context {
         self.evaluations.observe(facts, &self.frontier.passed_checks);
         self.stale = if facts.novelty.covers_more { 0 } else { self.stale + 1 };
         if facts.novelty.has_written && !self.puts_check_first {
-            facts.session.sample_accounting(facts.state, facts.transaction, facts.novelty.new_path);
+            facts.session.sample_for_hints(facts.state, facts.transaction, facts.novelty.new_path);
         }
         publish(facts);
     }

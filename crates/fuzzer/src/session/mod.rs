@@ -1,7 +1,6 @@
 //! The state shared by one contract's fuzzers: corpus, findings, seeds and store.
 
 mod analysis;
-mod bookkeeping;
 pub(super) mod call_records;
 pub mod callers;
 mod confirm;

@@ -3,7 +3,7 @@
 //! all builds share it.
 
 use super::{
-    bookkeeping::Bookkeeping, call_records::CallRecords, kept_states::KeptStates, reach_index::ReachIndex,
+    call_records::CallRecords, hints::Samples, kept_states::KeptStates, reach_index::ReachIndex,
     rejections::Rejections, successes::Successes, tallies::Tallies, visits::Visits,
 };
 use alloy_primitives::map::HashSet;
@@ -63,7 +63,7 @@ pub struct SessionShared {
     tallies: Mutex<Tallies>,
     visits: Mutex<Visits>,
     rejections: Mutex<Rejections>,
-    bookkeeping: Mutex<Bookkeeping>,
+    samples: Mutex<Samples>,
     /// Whether everything has run, and there is no input to vary.
     finished: AtomicBool,
     /// The contract's unreachable blocks, once the proofs have run.
@@ -96,7 +96,7 @@ impl SessionShared {
             tallies: Mutex::default(),
             visits: Mutex::default(),
             rejections: Mutex::default(),
-            bookkeeping: Mutex::default(),
+            samples: Mutex::default(),
             finished: AtomicBool::new(false),
             unreachable: OnceLock::new(),
             undeployable: OnceLock::new(),
@@ -133,8 +133,8 @@ impl SessionShared {
     }
 
     /// Samples of how each function changes the contract's sums and assets.
-    pub(super) fn bookkeeping(&self) -> MutexGuard<'_, Bookkeeping> {
-        self.bookkeeping.lock()
+    pub(super) fn samples(&self) -> MutexGuard<'_, Samples> {
+        self.samples.lock()
     }
 
     /// Counts a new fuzzer, and returns its index.

@@ -136,28 +136,6 @@ impl Ordinary {
         all
     }
 
-    /// The deployer first calls another function of the contract, with varied arguments of the last call where the
-    /// types match.
-    pub(crate) fn twins(&self, lab: &Lab<'_>) -> Vec<Scenario> {
-        let (table, last) = (&lab.harness.calls, self.last());
-        let other = variants(table, last).last().unwrap_or_else(|| last.clone());
-        let functions = moves(lab, World::owner()).into_iter();
-        let twins = functions
-            .filter(|function| function.call.target == last.call.target && function.call != last.call)
-            .map(|mut twin| {
-                for (parameter, value) in table.function(twin.call).inputs.iter().zip(&mut twin.arguments) {
-                    other
-                        .arguments
-                        .iter()
-                        .find(|argument| parameter.ty.accepts(argument))
-                        .into_iter()
-                        .for_each(|argument| value.clone_from(argument));
-                }
-                Scenario::new(self.scenario.start.clone(), vec![twin, last.clone()])
-            });
-        twins.collect()
-    }
-
     /// The attacker donates one unit of ether, and of each token whose balance the last call reads.
     pub(crate) fn donations(&self, lab: &Lab<'_>) -> Vec<Scenario> {
         let reads = self

@@ -1,7 +1,7 @@
 //! An `Experiment` runs a call sequence twice, as it is and after some interventions, and checks a relation between
 //! observables of the two runs. This layer does not know which oracle asks, or whether a divergence is a bug.
 
-mod accounting;
+mod access;
 mod balances;
 mod conformance;
 mod event;
@@ -13,24 +13,27 @@ pub(crate) mod panics;
 mod relation;
 mod run;
 mod runner;
+mod slot_names;
 mod state_names;
 mod stub;
 mod term;
 mod token_names;
 
 pub use self::{
-    accounting::{AccountingLayout, Movement, Rule},
+    access::Access,
     balances::{Balances, OUTSIDER},
     intervention::map_accounts,
     law::{Excuse, Law},
     ledger::{Amount, Asset, Ledger, Transfer, magnitude},
     observable::Divergence,
     relation::Relation,
+    slot_names::values_at,
     state_names::StateNames,
     term::{Change, CheckFailure, Effect, Ending, Event, Place, Query, Term},
     token_names::TokenName,
 };
 pub(crate) use self::{
+    access::SenderCheck,
     conformance::Conformance,
     intervention::{Amounts, Intervention, Override, Scenario, Select, map_amounts},
     observable::Observable,

@@ -1,6 +1,7 @@
 //! Judges decide whether a call sequence is an exploit, by the assets and the storage that it changes. They do not know how it was
 //! found. A judge that is given an exploit's own calls returns them unchanged.
 
+mod access_table;
 pub mod arithmetic;
 pub(crate) mod assumptions;
 pub mod attacker;
@@ -8,6 +9,7 @@ pub mod block;
 pub mod callee;
 pub(crate) mod caveats;
 pub mod checks;
+mod free_write;
 pub mod gain;
 pub(crate) mod growth;
 pub mod hijack;

@@ -15,12 +15,12 @@ use crate::{
     experiment::{
         Asset, Effect,
         Intervention::{Delay, Drop, Impersonate, Replace},
-        Law, Query, Record, Run, Scenario, Select, Term, magnitude,
+        Law, Query, Record, Run, Scenario, Select, SenderCheck, Term, magnitude,
     },
     witness::{Checked::Violated, Witness},
 };
 use alloy_primitives::{Address, U256};
-use bellwether_evm::evm::{Branch, CallKind, Edge, Operator, Snapshot, TEST_ADDRESS};
+use bellwether_evm::evm::{Branch, CallKind, Edge, Snapshot, TEST_ADDRESS};
 use bellwether_source::{names::is_called_initializer, project::Level};
 use bellwether_world::{
     input::{
@@ -164,17 +164,12 @@ pub(super) fn guard(lab: &mut Lab<'_>, start: &Rc<Snapshot>, call: &Transaction)
     let deployer = if world.has_cheatcodes() { TEST_ADDRESS } else { World::owner() };
     [deployer].into_iter().chain(world.people.iter().copied()).find_map(|holder| {
         let held = run(holder)?;
-        let (passed, failed) = held.branches.iter().zip(&denied.branches).find(|(a, b)| Edge::of(a) != Edge::of(b))?;
-        // A list of members may store each one's index, or who added it.
-        let is_flag =
-            |word: U256| word.count_ones() <= 1 || word.bit_len() <= 8 || word == U256::from_be_slice(&holder[..]);
-        let compares_sender = [passed.left, passed.right] == [U256::from_be_slice(&holder[..]); 2]
-            && !call.names(holder, &lab.harness.calls);
-        let reads_flag = held.succeeded()
-            && [passed.left, passed.right].into_iter().all(is_flag)
-            && [failed.left, failed.right].iter().all(|it| it.count_ones() <= 1);
-        (matches!(passed.operator, Operator::Equal | Operator::Differ) && (compares_sender || reads_flag))
-            .then_some((holder, *passed))
+        let (check, branch) = SenderCheck::between(holder, &held.branches, &denied.branches)?;
+        let is_access_check = match check {
+            SenderCheck::Holder | SenderCheck::OwnEntry => !call.names(holder, &lab.harness.calls),
+            SenderCheck::Flag => held.succeeded(),
+        };
+        is_access_check.then_some((holder, branch))
     })
 }
 

@@ -1,6 +1,9 @@
 //! Restrictions that a token declares but does not enforce: a lock that `transferFrom` bypasses, and a pause that stops nothing.
 
-use super::judgement::{HELD, Judgement, judged};
+use super::{
+    access_table::AccessTable,
+    judgement::{HELD, Judgement, judged},
+};
 use crate::{
     attack::{
         Lab,
@@ -15,7 +18,6 @@ use bellwether_world::{
     input::{FunctionKind, Transaction, takes_signature},
     world::{World, is_actor, users},
 };
-use std::rc::Rc;
 
 /// The last call moves tokens with an allowance, although their owner cannot `transfer` them.
 pub(crate) fn bypassed_lock(lab: &mut Lab<'_>, last: &Run) -> Judgement {
@@ -82,15 +84,16 @@ pub(crate) fn idle_pause(lab: &mut Lab<'_>, last: &Run) -> Judgement {
             return HELD;
         }
         let pause = &run.records.iter().rev().take_while(|record| is_paused(lab, record)).last()?.transaction;
-        let paused = Rc::new(run.end().clone());
-        let others = functions.clone().filter(|id| {
-            let function = table.function(**id);
-            **id != pause.call && function.kind == FunctionKind::Function && !takes_signature(&function.inputs)
-        });
-        for id in others {
-            let calls = [pause.sender, last.last().transaction.sender].into_iter().map(|it| template(lab, *id, it));
-            let calls = Vec::from_iter(calls.flat_map(|call| [sized(lab, &call, U256::ZERO), call]));
-            calls.into_iter().find_map(|call| lab.success(&Scenario::new(paused.clone(), vec![call]), &[]))?;
+        let others = Vec::from_iter(functions.copied().filter(|id| {
+            let function = table.function(*id);
+            *id != pause.call && function.kind == FunctionKind::Function && !takes_signature(&function.inputs)
+        }));
+        let senders = [pause.sender, last.last().transaction.sender];
+        let calls = others.iter().flat_map(|id| senders.map(|sender| template(lab, *id, sender)));
+        let calls = calls.flat_map(|call| [sized(lab, &call, U256::ZERO), call]).collect();
+        let access = AccessTable::of_calls(lab, run.end(), calls);
+        if !others.iter().all(|id| access.is_usable(*id)) {
+            return None;
         }
         let loss = "Every function still succeeds while `paused()` is true, so a pause protects no holder.".to_owned();
         Some(Violated(Witness::new(

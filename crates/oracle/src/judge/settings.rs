@@ -1,11 +1,10 @@
 //! Privilege over settings. An *open setting* is a slot that any account can repeatedly overwrite with a value of its
-//! choice, for free. That is a bug if the slot decides what others pay or receive, or if another setter of the slot is
-//! restricted.
+//! choice, for free. That is a bug if the slot decides what others pay or receive.
 
 use super::{
     interference::Interference,
     judgement::{HELD, Judgement, judged},
-    privilege::{asks_mock_authority, guard},
+    privilege::asks_mock_authority,
 };
 use crate::{
     attack::{
@@ -13,19 +12,16 @@ use crate::{
         calls::{by_outsider, variants},
         effects::{is_plain, is_user, received},
     },
-    experiment::{Law, Record, Run, Scenario, Term},
+    experiment::{Law, Record, Scenario, Term},
     witness::{Checked::Violated, Witness},
 };
 use alloy_primitives::{Address, U256};
-use bellwether_world::{
-    input::{EnvStep, Transaction},
-    world::is_deployer,
-};
+use bellwether_world::input::{EnvStep, Transaction};
 
 pub(super) const REMEDY: &str = "Restrict this function.";
 
 /// The open settings that a call changes.
-pub(crate) fn open_settings(lab: &mut Lab<'_>, record: &Record) -> Vec<(Address, U256)> {
+pub(super) fn open_settings(lab: &mut Lab<'_>, record: &Record) -> Vec<(Address, U256)> {
     let (table, call) = (&lab.harness.calls, &record.transaction);
     let is_free = call.call.target == lab.subject.id
         && is_user(call.sender)
@@ -75,36 +71,5 @@ pub(crate) fn abuse(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
             && Interference::as_planned(lab, scenario, |lab, it| harm(lab, it).is_some());
         is_proved
             .then(|| Violated(Witness::new(scenario.clone(), law, title, loss, REMEDY).blaming(found.positions[0])))
-    })
-}
-
-/// The last call overwrites a setting that an earlier call made through a restricted function.
-pub(crate) fn unguarded_twin(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgement {
-    judged(lab, |lab| {
-        let table = &lab.harness.calls;
-        let (last, earlier) = run.records.split_last()?;
-        let (written, attacker) = (last.before.changes(&last.after), last.transaction.sender);
-        let (twin, (contract, slot)) = earlier.iter().rev().find_map(|twin| {
-            let call = &twin.transaction;
-            let overlaps = written.iter().any(|it| twin.before.slot(it.0, it.1) != twin.after.slot(it.0, it.1));
-            if !overlaps || !is_deployer(call.sender) || call.call == last.transaction.call {
-                return None;
-            }
-            let denied = Transaction { sender: attacker, ..call.clone() };
-            guard(lab, &twin.scenario().start, &denied).filter(|_| lab.after(run, &denied).is_none())?;
-            // A restricted function that only resets the slot is not a setter.
-            let chosen = Vec::from_iter(variants(table, call).flat_map(|other| overwritten(lab, twin, other)));
-            let (shared, open) = (overwritten(lab, last, call.clone()), open_settings(lab, last));
-            Some((call, shared.into_iter().find(|it| chosen.contains(it) && open.contains(it))?))
-        })?;
-        let loss = format!(
-            "`{}` is reserved for {}, but {} overwrites its value here.",
-            table.function(twin.call).name,
-            lab.name(twin.sender),
-            lab.name(attacker)
-        );
-        let law = Law::equal(Term::stored(contract, slot), Term::Number(last.before.slot(contract, slot)));
-        let exploit = Witness::new(scenario.clone(), law, "anyone can overwrite a restricted setting", loss, REMEDY);
-        lab.as_planned(scenario, |lab, it| lab.success(it, &[]).is_some()).then_some(Violated(exploit)).or(HELD)
     })
 }

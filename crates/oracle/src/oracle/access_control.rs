@@ -59,8 +59,7 @@ impl Oracle for AccessControl {
         let scenario = lab.scenario()?;
         let run = lab.success(&scenario, &[])?;
         let is_by_user = is_user(run.last().transaction.sender);
-        let judges =
-            [privilege::judge, loss::judge, settings::unguarded_twin, loss::forced_loan, loss::forced_approval];
+        let judges = [privilege::judge, loss::judge, loss::forced_loan, loss::forced_approval];
         let shown = match is_by_user {
             true => first_violation(judges, |judge| judge(lab, &scenario, &run)),
             false => privilege::origin_check(lab, &run),
@@ -92,9 +91,6 @@ fn search(lab: &mut Lab<'_>, ordinary: Ordinary, last: &Record) -> Judgement {
         first_exploit(lab, |lab| ordinary.impersonations(lab), if_succeeds(loss::judge))
             .or_try(|| first_exploit(lab, |lab| ordinary.forwarded_approvals(lab), if_succeeds(loss::forced_approval)))
     };
-    taken.or_try(|| match lab.moves_assets(last) {
-        true => first_exploit(lab, |lab| ordinary.realistic(lab).front_runs(lab), settings::abuse),
-        false if settings::open_settings(lab, last).is_empty() => NotApplicable,
-        false => first_exploit(lab, |lab| ordinary.twins(lab), if_succeeds(settings::unguarded_twin)),
-    })
+    let moves_assets = lab.moves_assets(last);
+    taken.or_try_if(moves_assets, || first_exploit(lab, |lab| ordinary.realistic(lab).front_runs(lab), settings::abuse))
 }

@@ -19,6 +19,11 @@ pub fn quiet_after() -> Option<u64> {
     number("BELLWETHER_QUIET_AFTER")
 }
 
+/// The factor by which `BELLWETHER_RULE_EFFORT` lengthens the attack on the rules of a base.
+pub fn rule_effort() -> u64 {
+    number("BELLWETHER_RULE_EFFORT").unwrap_or(1).clamp(1, 1_000)
+}
+
 /// The stages that `BELLWETHER_WITHOUT_STAGES` switches off for an ablation, separated by commas.
 pub fn without() -> Vec<String> {
     std::env::var("BELLWETHER_WITHOUT_STAGES").unwrap_or_default().split_terminator(',').map(str::to_owned).collect()

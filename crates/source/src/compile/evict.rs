@@ -54,7 +54,7 @@ pub(super) fn remove_projects(projects: &Path, own: &Path, now: SystemTime) {
     };
     for folder in folders(projects).filter(|folder| folder != own && is_project(folder) && is_old(folder)) {
         let mut found = Listing::default();
-        for part in ["build", "archive", "plans"] {
+        for part in ["build", "archive", "plans", "rules"] {
             let forms = folders(&folder.join(part)).filter(|form| number(form).is_some());
             forms.for_each(|form| found.search(form, MAX_FOLDER_DEPTH - 2));
             found.folders.push(folder.join(part));

@@ -12,6 +12,9 @@ use bellwether_syntax::Span;
 use foundry_compilers::artifacts;
 use serde_json::Value;
 
+/// The code of solc's error for an `@inheritdoc` that names no contract.
+const UNKNOWN_INHERITDOC_BASE: &str = "9397";
+
 /// An error or warning of the compiler.
 #[derive(Debug, Clone)]
 pub(super) struct Message {
@@ -66,8 +69,11 @@ impl Message {
         };
         let file = placed.map_or(&project.root, |(id, _)| &graph.file(id).path).clone();
         let code = error.error_code.map(|code| code.to_string());
-        let diagnostic =
-            Diagnostic { file, span: placed.and_then(|(_, span)| span), severity, code, message: error.message };
+        let mut message = error.message;
+        if code.as_deref() == Some(UNKNOWN_INHERITDOC_BASE) && message.contains('#') {
+            message += " An annotation cannot follow `@inheritdoc`: move it to a line that starts with `////`.";
+        }
+        let diagnostic = Diagnostic { file, span: placed.and_then(|(_, span)| span), severity, code, message };
         Self { diagnostic, at: placed.map(|(id, _)| id), also_at: also_at.collect() }
     }
 }

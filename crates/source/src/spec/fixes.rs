@@ -1,4 +1,4 @@
-//! An [`AnnotationFix`] turns a near miss into an annotation, or corrects a name in one.
+//! An [`AnnotationFix`] turns a near miss into an annotation, corrects a name in one, or moves one that stops solc.
 
 use super::{
     comment_blocks::{Block, blocks, is_documentation, lines, without_markers},
@@ -8,6 +8,8 @@ use super::{
     unknown_name,
 };
 use bellwether_syntax::Span;
+
+const INHERITDOC: &str = "@inheritdoc";
 
 /// The edits of a quick fix.
 #[derive(Debug)]
@@ -36,6 +38,46 @@ impl AnnotationFix {
             }))
         };
         blocks(source).into_iter().flat_map(of_block).collect()
+    }
+
+    /// The fixes for the annotations that follow `@inheritdoc` in one NatSpec comment. solc takes them for a part of the base's name.
+    pub fn of_inherited_documentation(source: &str) -> Vec<Self> {
+        blocks(source).iter().filter_map(Self::out_of_natspec).collect()
+    }
+
+    /// Moves the annotations between `@inheritdoc` and the next tag to line comments before the code.
+    fn out_of_natspec(block: &Block<'_>) -> Option<Self> {
+        let tag = block.documentation.find(INHERITDOC)? + INHERITDOC.len();
+        let end = block.documentation[tag..].find('@').map_or(block.documentation.len(), |next| tag + next);
+        let (source, name) = (block.source, block.span(tag..end));
+        let line = source[..block.anchor as usize].rsplit(['\n', '\r']).next()?;
+        let indent = &line[..line.len() - line.trim_start().len()];
+        let line_end = if source.contains("\r\n") { "\r\n" } else { "\n" };
+
+        let mut edits = Vec::new();
+        let mut moved = String::new();
+        for (span, found) in scan(block) {
+            let comment =
+                block.comments.iter().find(|comment| comment.start <= span.start && span.start < comment.end)?;
+            if !matches!(found, Found::Annotation(_))
+                || !name.contains(span)
+                || comment.text(source).starts_with("////")
+            {
+                continue;
+            }
+            let text = &block.documentation[(span.start - block.start()) as usize..(span.end - block.start()) as usize];
+            moved += &format!("//// {}{line_end}{indent}", Vec::from_iter(text.lines().map(str::trim)).join(" "));
+            // A line that holds nothing else goes too.
+            let kept = source[..span.start as usize].trim_end_matches([' ', '\t', '/', '*']);
+            let is_opening = comment.text(source).starts_with("/*") && comment.start as usize >= kept.len();
+            let starts_line = kept.ends_with(['\n', '\r']) && !is_opening;
+            let start = if starts_line { kept.trim_end_matches(['\n', '\r']).len() as u32 } else { span.start };
+            edits.push((Span::new(start, span.end), String::new()));
+        }
+        edits.first()?;
+        edits.push((Span::new(block.anchor, block.anchor), moved));
+        let span = Span::new(block.start(), block.anchor);
+        Some(Self { span, title: "Move the annotation out of the NatSpec".to_owned(), edits })
     }
 
     /// The fix for the annotation at `span`, if its error proposes another name.
@@ -121,6 +163,21 @@ mod tests {
             assert_eq!(fixed, format!("{after}\n{code}"));
             assert!(matches!(&read("A", &fixed, &Macros::standard())[..], [only] if only.kind.condition().is_some()));
         }
+    }
+
+    #[test]
+    fn an_annotation_moves_out_of_inherited_documentation() {
+        for (before, after) in [
+            ("/// @inheritdoc I\n  /// #if_succeeds a <\n  /// b;", "/// @inheritdoc I\n  //// #if_succeeds a < b;"),
+            ("/// @inheritdoc I #if_succeeds a;", "/// @inheritdoc I \n  //// #if_succeeds a;"),
+            ("/**\n * @inheritdoc I\n * #if_succeeds a;\n */", "/**\n * @inheritdoc I\n */\n  //// #if_succeeds a;"),
+        ] {
+            let source = format!("{before}\n  function");
+            let fixed = applied(&source, &AnnotationFix::of_inherited_documentation(&source)[0]);
+            assert_eq!(fixed, format!("{after}\n  function"));
+            assert!(AnnotationFix::of_inherited_documentation(&fixed).is_empty());
+        }
+        assert!(AnnotationFix::of_inherited_documentation("/// @inheritdoc I\n/// @dev #if_succeeds a;\n").is_empty());
     }
 
     #[test]

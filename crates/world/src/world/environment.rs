@@ -2,7 +2,7 @@
 //! environment, and the linked libraries. It is the same for every session of a build.
 
 use super::{
-    actors::{ACTORS, ATTACKER_CONTRACT_CODE, Actor, INITIAL_BALANCE, STRANGERS_CONTRACT},
+    actors::{ACTORS, ATTACKER_CONTRACT_CODE, Actor, INITIAL_BALANCE, STRANGER, STRANGERS_CONTRACT},
     blueprint::Blueprint,
 };
 use crate::input::{CallTable, InstanceId, Setup, Transaction};
@@ -331,8 +331,11 @@ impl World {
         &self.creations[usize::from(instance.0)]
     }
 
-    /// The name of a library, forge's default sender, a signer, or an EOA that a test contract stores.
+    /// The name of a library, forge's default sender, a signer, the stranger, or an EOA that a test contract stores.
     pub fn name(&self, address: Address) -> Option<&str> {
+        if address == STRANGER {
+            return Some("stranger");
+        }
         self.names.get(&address).map(String::as_str).or_else(|| Some(Signer::at(address)?.name))
     }
 }

@@ -47,7 +47,9 @@ mod wanted_type;
 mod wiring;
 
 pub use action::{Action, Scope};
-pub use actors::{ACTORS, Actor, ActorRole, INITIAL_BALANCE, STRANGERS_CONTRACT, is_actor, is_deployer, users};
+pub use actors::{
+    ACTORS, Actor, ActorRole, INITIAL_BALANCE, STRANGER, STRANGERS_CONTRACT, is_actor, is_deployer, users,
+};
 pub use blueprint::{Blueprint, minimal_proxy_of};
 pub(crate) use clones::implementation_of;
 pub use codeless::replace_codeless;

@@ -4,10 +4,11 @@
 use super::{
     accepted,
     event::{EventSink, ProjectEvent},
+    learner::{Learner, Lesson},
 };
-use crate::baseline::{self, Baseline};
+use crate::baseline::{self, Baseline, RuleCache};
 use anyhow::{Result, anyhow};
-use bellwether_campaign::Campaign;
+use bellwether_campaign::{Campaign, Pool};
 use bellwether_source::{
     compile::{Build, Compiler, Timeouts, Toolchain, cache_folder},
     project::Project,
@@ -47,6 +48,7 @@ pub(super) struct Comparer {
     /// The folder that trust applies to.
     workspace: PathBuf,
     events: EventSink,
+    learner: Sender<Lesson>,
     /// The baseline, with the commit that the revision resolved to at the time.
     baseline: Option<(Option<String>, Baseline)>,
     /// The id of the baseline build in use, or the error that prevents comparison.
@@ -55,9 +57,9 @@ pub(super) struct Comparer {
 
 impl Comparer {
     /// Starts the thread, which exits when the returned sender is dropped.
-    pub(super) fn start(workspace: PathBuf, events: EventSink) -> std::io::Result<Sender<Job>> {
+    pub(super) fn start(workspace: PathBuf, events: EventSink, pool: Pool) -> std::io::Result<Sender<Job>> {
         let (send, jobs) = channel();
-        let comparer = Self { workspace, events, baseline: None, current: Ok(None) };
+        let comparer = Self { workspace, events, learner: Learner::start(pool)?, baseline: None, current: Ok(None) };
         std::thread::Builder::new().name("baseline".to_owned()).spawn(move || comparer.work(&jobs))?;
         Ok(send)
     }
@@ -106,16 +108,40 @@ impl Comparer {
         if job.project.diff_settings().enabled == Some(false) {
             return Ok(None);
         }
-        let (Job { project, build, trusted, .. }, workspace) = (job, self.workspace.clone());
-        let toolchain = || Toolchain::waiting(Timeouts::default());
-        let compiler = || Compiler::sharing(&toolchain(), &cache_folder(project), &project.root, &workspace, *trusted);
-        let Some(before) = self.choose(job)?.build_for(project, build, compiler)? else { return Ok(None) };
-        let id = Some(before.id.clone());
-        if let Some(campaign) = job.campaign.upgrade().filter(|_| job.rebased || self.current.as_ref() != Ok(&id)) {
-            let events = self.events.clone();
+        let Job { project, build, .. } = job;
+        let (compiler, last_id) = (self.compiler(job), self.current.clone());
+        let (events, learner) = (self.events.clone(), self.learner.clone());
+        let baseline = self.choose(job)?;
+        let before = baseline.build_for(project, build, &compiler)?;
+        let id = before.as_ref().map(|before| before.id.clone());
+        let Some(campaign) = job.campaign.upgrade().filter(|_| job.rebased || last_id.as_ref() != Ok(&id)) else {
+            return Ok(id);
+        };
+        let base = before.map(|before| {
+            let base = baseline.rules(project, build, &before);
             campaign.compare(before, build, move || events.emit(ProjectEvent::BehaviourChanged));
-        }
+            base.check_cached(&campaign);
+            base
+        });
+        let lesson = Lesson {
+            campaign: job.campaign.clone(),
+            build: build.clone(),
+            cache: RuleCache::of(project),
+            edited: baseline.changed_in(build),
+            base,
+            compiler: Box::new(compiler),
+        };
+        // The learner runs until this sender is dropped.
+        let _ = learner.send(lesson);
         Ok(id)
+    }
+
+    fn compiler(&self, job: &Job) -> impl Fn() -> Compiler + Send + use<> {
+        let (project, workspace, trusted) = (job.project.clone(), self.workspace.clone(), job.trusted);
+        move || {
+            let toolchain = Toolchain::waiting(Timeouts::default());
+            Compiler::sharing(&toolchain, &cache_folder(&project), &project.root, &workspace, trusted)
+        }
     }
 
     /// Chooses the baseline. In order of preference: the accepted build (until the revision moves), the revision, the

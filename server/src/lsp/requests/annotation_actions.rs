@@ -1,4 +1,4 @@
-//! Quick fixes for a comment that is nearly an annotation, and for a misspelt name in one.
+//! Quick fixes for a comment that is nearly an annotation, for a misspelt name in one, and for one that follows `@inheritdoc`.
 
 use super::quick_fix::quick_fix;
 use crate::lsp::view::View;
@@ -12,7 +12,9 @@ pub(super) fn actions(view: &View, path: &Path, range: Range) -> Vec<CodeActionO
         return Vec::new();
     };
     let text = document.text();
-    let mut actions = offered(view, path, range, &text, AnnotationFix::of_near_misses(&text));
+    let mut fixes = AnnotationFix::of_near_misses(&text);
+    fixes.extend(AnnotationFix::of_inherited_documentation(&text));
+    let mut actions = offered(view, path, range, &text, fixes);
     for build in view.projects.iter().filter_map(|project| Some(&project.compiled.as_ref()?.build)) {
         let Some(id) = build.source_at(path) else { continue };
         let text = &build.source(id).text;

@@ -1,9 +1,10 @@
-//! Code actions for a behaviour change: write a test for the old or new behaviour, accept the change, or suppress its
-//! warning.
+//! Code actions for a behaviour change: write a test for the old or new behaviour, accept the change, suppress its
+//! warning, or keep the rule that it breaks as an annotation.
 
 use super::{
     ignore::{WrittenIgnore, ignore_at},
     regression_test::{WrittenTest, shown as open, verified},
+    suggestions::insertion,
 };
 use crate::lsp::{
     behaviour::{Shown, shown},
@@ -14,12 +15,13 @@ use crate::lsp::{
     project::results::Results,
     view::View,
 };
-use bellwether_diff::{Change, Version};
+use bellwether_diff::{Change, ChangeKind, Version};
 use bellwether_finding::BEHAVIOUR;
+use bellwether_rules::Suggestion;
 use bellwether_source::project::Level;
 use serde_json::{Value, json};
 use std::path::Path;
-use tower_lsp_server::ls_types::{CodeAction, CodeActionKind, CodeActionOrCommand, Command, Range};
+use tower_lsp_server::ls_types::{CodeAction, CodeActionKind, CodeActionOrCommand, Command, Range, WorkspaceEdit};
 
 /// The actions on the changes at a range. All are commands, so nothing is generated until one is chosen.
 pub(super) fn actions(view: &View, results: &Results, path: &Path, range: Range) -> Vec<CodeActionOrCommand> {
@@ -29,8 +31,13 @@ pub(super) fn actions(view: &View, results: &Results, path: &Path, range: Range)
 
 fn of_edit(view: &View, shown: &Shown<'_>) -> Vec<CodeActionOrCommand> {
     let (change, edits) = (shown.changes[0], view.capabilities.apply_edit);
+    let old_behaviour = if change.kind == ChangeKind::BrokenRule {
+        "Write a test for the rule"
+    } else {
+        "Write a test for the old behaviour"
+    };
     let all = [
-        (edits, "Write a test for the old behaviour", PIN_BEHAVIOUR, vec![json!(change.id), json!("before")]),
+        (edits, old_behaviour, PIN_BEHAVIOUR, vec![json!(change.id), json!("before")]),
         (edits, "Write a test for the new behaviour", PIN_BEHAVIOUR, vec![json!(change.id), json!("after")]),
         (true, "Accept the behaviour of all edits", Control::AcceptBehaviour.name(), Vec::new()),
         (edits && change.level == Level::Warning, "Ignore this change…", IGNORE_CHANGE, vec![json!(change.id)]),
@@ -48,7 +55,22 @@ fn of_edit(view: &View, shown: &Shown<'_>) -> Vec<CodeActionOrCommand> {
             ..CodeAction::default()
         })
     });
-    offered.collect()
+    offered.chain(shown.changes.iter().find_map(|change| keep_rule(view, shown, change))).collect()
+}
+
+/// The quick fix that writes a broken rule above its contract.
+fn keep_rule(view: &View, shown: &Shown<'_>, change: &Change) -> Option<CodeActionOrCommand> {
+    let annotation = change.annotation().filter(|_| view.capabilities.code_action_literals)?;
+    let (build, contract) = (&change.harness.build, change.harness.compiled());
+    let suggestion = Suggestion::new(build, (contract.source, contract.span), "", annotation.to_owned(), 0)?;
+    let (uri, edit) = insertion(view, build, &suggestion)?;
+    Some(CodeActionOrCommand::CodeAction(CodeAction {
+        title: "Keep the rule as an annotation".to_owned(),
+        kind: Some(CodeActionKind::QUICKFIX),
+        diagnostics: Some(vec![shown.diagnostic()]),
+        edit: Some(WorkspaceEdit::new([(uri, vec![edit])].into())),
+        ..CodeAction::default()
+    }))
 }
 
 /// The change whose id is the first argument.

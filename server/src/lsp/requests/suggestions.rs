@@ -87,7 +87,9 @@ pub(crate) fn search(
     })?;
     let seed = results.compiled.as_ref().and_then(|compiled| compiled.project.config.seed).unwrap_or_else(random_seed);
     let (mut found, start) = (Suggestions::default(), Instant::now());
-    found.add(contract, seed, &|| interrupted.load(Ordering::SeqCst) || start.elapsed() > TIME);
+    found.add(&contract.harness, &contract.explored(), seed, &|| {
+        interrupted.load(Ordering::SeqCst) || start.elapsed() > TIME
+    });
     Ok((contract.harness.build.clone(), found))
 }
 
@@ -110,7 +112,7 @@ pub(crate) fn insert(view: &View, build: &Build, Suggestions { suggestions, note
     edit.into_iter().chain([Outgoing::Show(MessageType::INFO, format!("{result}{lost}{notes}"))]).collect()
 }
 
-fn insertion(view: &View, build: &Build, suggestion: &Suggestion) -> Option<(Uri, TextEdit)> {
+pub(super) fn insertion(view: &View, build: &Build, suggestion: &Suggestion) -> Option<(Uri, TextEdit)> {
     let source = build.source(build.source_at(&build.root.join(&suggestion.file))?);
     let first = Span::new(suggestion.offset, suggestion.offset + 1);
     let at = view.documents.locate(&source.path, &source.text, first, None)?.range.start;

@@ -1,65 +1,46 @@
-//! What a contract's source says about the range of its variables: the [`Limit`]s that its checks set, and which it lowers.
+//! Proposes bounds: a variable is at most a value that one of the contract's checks compares with.
 
-use super::terms::{Origin, Sort, Term, is_number};
+use crate::{
+    forms::{Comparison, Operator},
+    terms::{Origin, Sort, Term, TermId, Terms, is_number},
+};
 use alloy_primitives::U256;
 use bellwether_oracle::experiment::StateNames;
 use bellwether_source::compile::{Build, ContractId};
 use bellwether_syntax::{Syntax, Tree};
 use std::collections::BTreeSet;
 
-/// The indices of two terms.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Limit {
-    pub(super) number: usize,
-    pub(super) most: usize,
-}
-
 /// Pairs each variable with the values that are compared in a function which mentions it. Adds the constants among them to
 /// `terms`.
-pub(super) fn limits(build: &Build, id: ContractId, names: &StateNames, terms: &mut Vec<Term>) -> BTreeSet<Limit> {
-    let (semantics, mut limits) = (build.semantics(), BTreeSet::new());
-    for &(source, base) in &names.bases {
+pub(super) fn bounds(build: &Build, id: ContractId, terms: &mut Terms) -> BTreeSet<Comparison> {
+    let (semantics, mut bounds) = (build.semantics(), BTreeSet::new());
+    for (source, base) in terms.names.bases.clone() {
         for decision in build.source(source).ast.decisions.iter().filter(|decision| base.contains(decision.span)) {
             let condition = semantics.at((source, decision.condition));
             // A private variable is read through its getter.
             let used = semantics.references(condition.enclosing_function());
             let used = BTreeSet::from_iter(used.iter().map(|reference| reference.definition.name().trim_matches('_')));
             for text in condition.descendants().filter_map(bound) {
-                if terms.iter().all(|term| term.text != text) {
-                    let origin = constant(build, id, names, text);
-                    terms.extend(origin.map(|origin| Term { sort: Sort::Limit, text: text.to_owned(), origin }));
-                }
-                let is_bound = |term: &Term| term.text == text && matches!(term.sort, Sort::Number | Sort::Limit);
-                let Some(most) = terms.iter().position(is_bound) else { continue };
-                for (number, term) in terms.iter().enumerate() {
-                    if number != most && term.sort == Sort::Number && used.contains(term.text.trim_matches('_')) {
-                        limits.insert(Limit { number, most });
+                let Some(limit) = limit(build, id, terms, text) else { continue };
+                for (number, term) in terms.iter().filter(|(_, term)| term.sort() == Sort::Number && !term.is_keyed()) {
+                    if number != limit && used.contains(term.key.name.trim_matches('_')) {
+                        let right = vec![limit];
+                        bounds.insert(Comparison { operator: Operator::AtMost, left: number, right, tokens: 0 });
                     }
                 }
             }
         }
     }
-    limits
+    bounds
 }
 
-/// The variables and members that a statement subtracts from or resets.
-pub(super) fn lowered<'a>(build: &'a Build, names: &StateNames) -> BTreeSet<&'a str> {
-    let semantics = build.semantics();
-    let code = names.bases.iter().flat_map(|base| semantics.at(*base).descendants());
-    let targets = code.filter(|node| lowers(*node)).flat_map(Tree::written);
-    targets.filter_map(|target| target.access_path().map(Tree::last_name).find(|name| !name.is_empty())).collect()
-}
-
-fn lowers(operation: Tree<'_>) -> bool {
-    match operation.syntax() {
-        Syntax::Unary { operator: "--" | "delete", .. } | Syntax::Assignment { operator: "-=", .. } => true,
-        Syntax::Assignment { operator: "=", right, .. } => match right.bare().syntax() {
-            Syntax::Literal(literal) => literal.value() == "0",
-            Syntax::Call(call) => call.callee.last_name() == "sub",
-            _ => right.bare().operator() == "-",
-        },
-        _ => false,
+/// The term of a variable or a constant.
+fn limit(build: &Build, id: ContractId, terms: &mut Terms, text: &str) -> Option<TermId> {
+    if let Some(known) = terms.named(text) {
+        return matches!(terms.get(known).sort(), Sort::Number | Sort::Limit).then_some(known);
     }
+    let origin = constant(build, id, &terms.names, text)?;
+    Some(terms.add(Term::computed(text.to_owned(), Sort::Limit, origin)))
 }
 
 /// The right operand of an inequality, if it is a name or a number.

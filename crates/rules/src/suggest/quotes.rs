@@ -1,13 +1,13 @@
 //! A [`Quote`] is a candidate that pairs a function which returns a number with a view that previews it from the function's
 //! leading arguments.
 
-use super::{
-    candidates::{MIN_CHECKS, MIN_WITNESSES},
+use crate::{
+    forms::{MIN_CHECKS, MIN_WITNESSES},
     reader::Reader,
-    terms::{is_number, is_unique},
+    terms::is_number,
 };
 use alloy_json_abi::{
-    Function, Param,
+    Function, JsonAbi, Param,
     StateMutability::{NonPayable, Pure, View},
 };
 use alloy_primitives::U256;
@@ -68,6 +68,11 @@ pub(super) fn quotes(build: &Build, id: ContractId, names: &StateNames) -> Vec<Q
         })))
     };
     numeric().filter(|it| it.state_mutability == NonPayable).filter_map(of_action).flatten().collect()
+}
+
+/// Whether a function has no overload, with which a call could be ambiguous.
+pub(super) fn is_unique(abi: &JsonAbi, function: &Function) -> bool {
+    abi.function(&function.name).is_some_and(|all| all.len() == 1)
 }
 
 impl Quote {

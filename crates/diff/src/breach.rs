@@ -1,0 +1,187 @@
+//! A [`Breach`] is a function that breaks a learned rule. It becomes a [`Change`] after a replay from a fresh deployment, unless the
+//! same calls also break the rule on the baseline.
+
+use super::{
+    builds::{BuildPair, Reached},
+    change::{BrokenRule, Change, ChangeKind},
+    confirm::Group,
+    edits::EditId,
+    rules::{ContractRules, RuleId},
+};
+use bellwether_evm::evm::{Snapshot, Status};
+use bellwether_finding::{Assertion, BEHAVIOUR, ignored_at, summarise};
+use bellwether_rules::{Cells, ObservedCall, Reader, Rule};
+use bellwether_source::project::Level;
+use bellwether_world::{
+    harness::Harness,
+    input::{CallId, InstanceId, Sequence},
+};
+use std::sync::Arc;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Breach {
+    pub(super) rule: RuleId,
+    /// `None` for the deployment.
+    pub(super) function: Option<CallId>,
+}
+
+/// Replays sequences in one world, on either build.
+pub(super) struct Replayer<'a> {
+    pub(super) builds: &'a BuildPair,
+    pub(super) harness: &'a Arc<Harness>,
+    pub(super) rules: &'a ContractRules,
+    pub(super) runs: u64,
+    pub(super) gas: u64,
+}
+
+/// A sequence on the current build whose last call breaks a rule.
+struct Broken {
+    /// The edits that the last call ran, or else the latest call that ran any.
+    edits: Vec<EditId>,
+    values: Vec<String>,
+    /// What a test asserts of the rule, and of the new behaviour.
+    assertions: [Vec<Assertion>; 2],
+}
+
+/// The same sequence on the baseline.
+enum OnBaseline {
+    /// The rule holds throughout. The values are `None` if the last call reverts.
+    Kept(Option<Vec<String>>),
+    Broken,
+    NotDeployed,
+}
+
+impl Breach {
+    /// Whether a sequence may count. A rule on access is not broken with the help of another new function, such as a request
+    /// that anyone may then fulfil.
+    pub(super) fn admits(self, replayer: &Replayer<'_>, sequence: &Sequence) -> bool {
+        let Replayer { builds, harness, rules, .. } = replayer;
+        let mut earlier = sequence.transactions.iter().rev().skip(1);
+        let has_help = earlier.any(|call| builds.calls_new_function(harness, call));
+        sequence.transactions.last().map(|last| last.call) == self.function
+            && sequence.setup.steps().len() >= harness.setup.steps().len()
+            && harness.calls.allows_all(sequence)
+            && !(has_help && rules.rules[self.rule][1].is_about_access())
+    }
+}
+
+impl Replayer<'_> {
+    /// Whether the last call breaks the rule on the current build.
+    pub(super) fn shows(&mut self, breach: Breach, sequence: &Sequence) -> bool {
+        breach.admits(self, sequence) && self.on_current_build(breach, sequence).is_some()
+    }
+
+    /// The change, if the sequence breaks the rule on the current build alone. A rule that it breaks on both is refuted.
+    pub(super) fn confirm(&mut self, breach: Breach, sequence: &Sequence) -> Option<(Group, Change)> {
+        if !breach.admits(self, sequence) {
+            return None;
+        }
+        let Broken { edits, values, mut assertions } = self.on_current_build(breach, sequence)?;
+        let old_values = match self.on_baseline(breach, sequence) {
+            OnBaseline::Kept(values) => values,
+            OnBaseline::Broken => {
+                self.rules.refute(breach.rule);
+                return None;
+            }
+            OnBaseline::NotDeployed => return None,
+        };
+        let Self { builds, harness, rules, .. } = *self;
+        let (rule, terms) = (&rules.rules[breach.rule][1], &rules.terms[1]);
+        let last = sequence.transactions.last();
+        let is_new = last.is_some_and(|last| builds.calls_new_function(harness, last));
+        if rule.forbids_call() && (is_new || old_values.is_none()) {
+            assertions[0] = vec![Assertion::Ends(false, None)];
+        }
+        let before = match old_values {
+            _ if is_new => vec!["no such function".to_owned()],
+            None => vec!["reverts".to_owned()],
+            Some(values) if values.is_empty() => vec!["keeps the rule".to_owned()],
+            Some(values) => values,
+        };
+
+        let function = last.map_or("constructor", |last| &harness.calls.function(last.call).name).to_owned();
+        let instance = last.map_or(InstanceId::MAIN, |last| last.call.target);
+        let group = Group { edit: *edits.first()?, kind: ChangeKind::BrokenRule, function: Some(function.clone()) };
+        let edit = builds.edits[group.edit].clone();
+        let ignored = ignored_at(&edit.source, edit.changed, BEHAVIOUR);
+        let text = rule.text(terms);
+        let change = Change {
+            id: format!("{}:{}:{function}:{}", edit.source.name, edit.name(), group.kind.name()),
+            kind: group.kind,
+            level: if ignored.is_none() { Level::Warning } else { Level::Hint },
+            message: format!("`{function}` breaks {text}, which held at {}", rules.base),
+            contract: harness.calls.instance(instance).contract.clone(),
+            story: summarise(harness, sequence),
+            harness: harness.clone(),
+            is_indirect: false,
+            rule: Some(BrokenRule { text, annotation: rule.annotation(terms), id: breach.rule }),
+            after: values,
+            sequence: sequence.clone(),
+            ignored,
+            edit,
+            edits,
+            function,
+            before,
+            assertions,
+        };
+        Some((group, change))
+    }
+
+    fn on_current_build(&mut self, breach: Breach, sequence: &Sequence) -> Option<Broken> {
+        let Self { builds, harness, rules, .. } = *self;
+        let (rule, mut cells) = (&rules.rules[breach.rule][1], Cells::default());
+        let mut reader = Reader::new(harness, &rules.terms[1], &mut cells, harness.executor());
+        if rule.is_about_access() {
+            reader.watch_stand_ins();
+        }
+        let mut edits = Vec::new();
+        let replayed = reader.replay(&harness.world.genesis, sequence, |executor, _| {
+            let touched = builds.touched(&executor.observation().blocks, &mut Reached::default());
+            if !touched.is_empty() {
+                edits = touched;
+            }
+        });
+        self.charge(&reader);
+        let (mut calls, state) = replayed?;
+        let last = calls.pop().flatten().filter(|last| rule.is_broken_by(last))?;
+        let values = rule.describe(&reader, &last);
+        Some(Broken { edits, values, assertions: assertions(rule, &mut reader, &last, &state, harness) })
+    }
+
+    fn on_baseline(&mut self, breach: Breach, sequence: &Sequence) -> OnBaseline {
+        let Self { builds, harness, rules, .. } = *self;
+        let (rule, mut cells) = (&rules.rules[breach.rule][0], Cells::default());
+        let (executor, genesis) = builds.baseline.prepare(harness);
+        let mut reader = Reader::new(harness, &rules.terms[0], &mut cells, executor);
+        let mut has_succeeded = false;
+        let replayed =
+            reader.replay(&genesis, sequence, |_, outcome| has_succeeded = outcome.status == Status::Success);
+        self.charge(&reader);
+        let Some((mut calls, _)) = replayed else { return OnBaseline::NotDeployed };
+        if calls.iter().flatten().any(|call| rule.is_broken_by(call)) {
+            return OnBaseline::Broken;
+        }
+        let values = calls.pop().flatten().map(|last| rule.describe(&reader, &last));
+        OnBaseline::Kept(has_succeeded.then(|| values.unwrap_or_default()))
+    }
+
+    fn charge(&mut self, reader: &Reader<'_>) {
+        self.runs += reader.runs();
+        self.gas += reader.gas;
+    }
+}
+
+/// The assertions that the rule holds after the last call, and that the call writes what it writes now.
+fn assertions(
+    rule: &Rule,
+    reader: &mut Reader<'_>,
+    call: &ObservedCall,
+    state: &Snapshot,
+    harness: &Harness,
+) -> [Vec<Assertion>; 2] {
+    let (succeeds, account) = (Assertion::Ends(true, None), harness.calls.main().address);
+    let stores = call.slots().into_iter().map(|slot| Assertion::Stores(account, slot, state.slot(account, slot)));
+    let of_new_behaviour = Vec::from_iter([succeeds.clone()].into_iter().chain(stores));
+    let of_rule = rule.law(reader, call, state).map(|law| vec![succeeds, Assertion::Holds(law)]);
+    [of_rule.unwrap_or_else(|| of_new_behaviour.clone()), of_new_behaviour]
+}

@@ -1,0 +1,178 @@
+//! A [`RuleSearch`] looks for calls that break the baseline's rules, in one world of the current build. It attacks the fuzzer's
+//! corpus as the rules were attacked on the baseline, and prefers the calls that run an edit.
+
+use super::{
+    breach::{Breach, Replayer},
+    builds::{BuildPair, Reached},
+    report::Diff,
+    rules::ContractRules,
+};
+use bellwether_evm::evm::Observation;
+use bellwether_finding::Shrinker;
+use bellwether_fork::{
+    budget::{catch, check},
+    fork::reads::{self, OnMiss},
+};
+use bellwether_oracle::experiment::Access;
+use bellwether_rules::{Observer, Reader, Step, Trial};
+use bellwether_search::corpus::Shared;
+use bellwether_world::{
+    harness::Harness,
+    input::{CallId, Sequence},
+};
+use std::{
+    collections::{BTreeMap, BTreeSet, VecDeque},
+    sync::Arc,
+};
+
+// These limits are heuristics.
+/// The gas of one turn.
+const TURN_GAS: u64 = 20_000_000;
+/// The gas after which a search ends, which also bounds its memory.
+const MAX_GAS: u64 = 6_000_000_000;
+/// The most replays that try to confirm one breach.
+const MAX_ATTEMPTS: u32 = 8;
+/// A longer setup is not shrunk.
+const SHORT_SETUP: usize = 6;
+
+pub struct RuleSearch {
+    diff: Arc<Diff>,
+    harness: Arc<Harness>,
+    trial: Trial,
+    breaches: Breaches,
+    shrinking: Option<(Breach, Shrinker)>,
+    /// Turns since the last change.
+    pub stale_turns: u64,
+}
+
+struct Breaches {
+    rules: Arc<ContractRules>,
+    /// Those that a trial has seen, and that wait for their replay.
+    unconfirmed: VecDeque<(Breach, Sequence)>,
+    attempts: BTreeMap<Breach, u32>,
+    /// The functions that have a change. Each gets one.
+    reported: BTreeSet<Option<CallId>>,
+}
+
+/// Checks the calls of one turn.
+struct Checker<'a> {
+    builds: &'a BuildPair,
+    harness: &'a Harness,
+    breaches: &'a mut Breaches,
+}
+
+impl RuleSearch {
+    /// `None` if the diff has no rules for the world's contract. The `seeds` should reach the edits.
+    pub fn new(diff: Arc<Diff>, harness: Arc<Harness>, seed: u64, seeds: Vec<Sequence>) -> Option<Self> {
+        let rules = diff.rules_of(harness.contract).filter(|_| diff.applies_to(&harness))?;
+        let mut trial = Trial::new(harness.clone(), rules.terms[1].clone(), seed);
+        trial.add(seeds);
+        let breaches =
+            Breaches { rules, unconfirmed: VecDeque::new(), attempts: BTreeMap::new(), reported: BTreeSet::new() };
+        Some(Self { diff, harness, trial, breaches, shrinking: None, stale_turns: 0 })
+    }
+
+    /// Receives the fuzzers' new corpus entries and states. Those that end in an edited function go first.
+    pub fn receive(&mut self, new_entries: Vec<Shared>) {
+        let sequences = new_entries.into_iter().map(|shared| match shared {
+            Shared::Entry(entry) => entry.state.sequence_with(&entry.transaction),
+            Shared::State(state) => state.sequence(),
+        });
+        let (at_edit, others): (Vec<_>, Vec<_>) = sequences.partition(|sequence| {
+            let name = sequence.transactions.last().map(|last| &self.harness.calls.function(last.call).name);
+            self.diff.builds.edits.iter().any(|edit| Some(&edit.function) == name)
+        });
+        self.trial.add_urgent(at_edit);
+        self.trial.add(others);
+    }
+
+    pub fn has_backlog(&self) -> bool {
+        self.is_shrinking() || self.trial.has_backlog() && !self.is_spent()
+    }
+
+    /// Whether a breach is not confirmed or not shrunk yet.
+    pub fn is_shrinking(&self) -> bool {
+        self.shrinking.is_some() || !self.breaches.unconfirmed.is_empty()
+    }
+
+    /// Whether it has had all its work.
+    pub fn is_spent(&self) -> bool {
+        self.trial.gas() >= MAX_GAS && !self.is_shrinking()
+    }
+
+    /// Works for one turn. Returns the transactions and the gas that it took.
+    pub fn run(&mut self, stop: &dyn Fn() -> bool) -> (u64, u64) {
+        self.stale_turns += 1;
+        let (diff, harness, rules) = (self.diff.clone(), self.harness.clone(), self.breaches.rules.clone());
+        if self.is_shrinking() {
+            let mut replayer = Replayer { builds: &diff.builds, harness: &harness, rules: &rules, runs: 0, gas: 0 };
+            if self.shrinking.is_some() {
+                self.shrink(&mut replayer, stop);
+            } else {
+                self.confirm_next(&mut replayer);
+            }
+            return (replayer.runs, replayer.gas);
+        }
+        let gas = self.trial.gas();
+        let mut checker = Checker { builds: &diff.builds, harness: &harness, breaches: &mut self.breaches };
+        let (runs, _) = reads::with_policy(OnMiss::Drop, || self.trial.run(TURN_GAS, &mut checker, stop));
+        (runs, self.trial.gas() - gas)
+    }
+
+    fn confirm_next(&mut self, replayer: &mut Replayer<'_>) {
+        let Some((breach, sequence)) = self.breaches.unconfirmed.front() else { return };
+        let is_open = !self.breaches.reported.contains(&breach.function) && !replayer.rules.is_refuted(breach.rule);
+        if is_open && replayer.confirm(*breach, sequence).is_some() {
+            self.shrinking = Some((*breach, Shrinker::of(sequence.clone())));
+        }
+        // An interruption leaves it in the queue.
+        self.breaches.unconfirmed.pop_front();
+    }
+
+    /// A change is published only once it is shrunk, since the shorter calls may also break the rule on the baseline.
+    fn shrink(&mut self, replayer: &mut Replayer<'_>, stop: &dyn Fn() -> bool) {
+        let Some((breach, shrinker)) = &mut self.shrinking else { return };
+        let setup = shrinker.best().setup.clone();
+        let is_done = shrinker.run(&self.harness, |candidate| {
+            if setup.steps().len() > SHORT_SETUP && candidate.setup != setup {
+                return Some(false);
+            }
+            if replayer.gas >= TURN_GAS || stop() {
+                return None;
+            }
+            catch(|| replayer.shows(*breach, candidate)).ok()
+        });
+        check();
+        if !is_done {
+            return;
+        }
+        if let Some((group, change)) = replayer.confirm(*breach, shrinker.best()) {
+            self.breaches.reported.insert(breach.function);
+            self.diff.publish(group, change);
+            self.stale_turns = 0;
+        }
+        self.shrinking = None;
+    }
+}
+
+impl Observer for Checker<'_> {
+    fn favours(&self, observation: &Observation) -> bool {
+        !self.builds.touched(&observation.blocks, &mut Reached::default()).is_empty()
+    }
+
+    fn observe(&mut self, step: Step<'_>, _: &mut Reader<'_>) {
+        let Breaches { rules, unconfirmed, attempts, reported } = &mut *self.breaches;
+        let function = step.transaction().map(|transaction| transaction.call);
+        let Some(call) = step.observed.as_ref().filter(|_| !reported.contains(&function)) else { return };
+        for (id, [_, rule]) in rules.rules.iter().enumerate().filter(|(_, [_, rule])| rule.is_broken_by(call)) {
+            let is_new = step.transaction().is_some_and(|last| self.builds.calls_new_function(self.harness, last));
+            let is_overridden = is_new && rule.yields_to_privilege() && call.access != Some(Access::Public);
+            let breach = Breach { rule: id, function };
+            let attempts = attempts.entry(breach).or_default();
+            if !is_overridden && *attempts < MAX_ATTEMPTS && unconfirmed.iter().all(|(known, _)| *known != breach) {
+                *attempts += 1;
+                unconfirmed.push_back((breach, step.sequence()));
+            }
+        }
+    }
+}

@@ -1,0 +1,206 @@
+//! Learns a contract's rules: a [`Log`] records the calls of a trial in each world, the forms propose rules from them, and those
+//! that were exercised and never broken are kept.
+
+use crate::{
+    call::ObservedCall,
+    forms::{Closed, Comparison, Lock, Locked, MIN_CHECKS, NeverFalls, Operator, Verdict, ZeroTogether},
+    lowered::Lowered,
+    reader::Reader,
+    rule::{Form, Rule},
+    rule_set::RuleSet,
+    terms::{TermId, Terms},
+    trial::{Observer, Step, Trial},
+};
+use bellwether_fork::fork::reads::{self, OnMiss};
+use bellwether_search::tuning::overrides::rule_effort;
+use bellwether_source::compile::Build;
+use bellwether_world::{harness::Harness, input::Sequence};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+// These limits are heuristics.
+/// The gas for the trials in all worlds of a contract.
+const GAS: u64 = 900_000_000;
+/// The gas between two questions whether to go on.
+const TURN_GAS: u64 = 20_000_000;
+/// The most comparisons that are proposed.
+const MAX_COMPARISONS: usize = 20_000;
+
+/// A copy of a session's corpus, for analyses that run beside the campaign.
+pub struct Explored {
+    pub harness: Arc<Harness>,
+    /// The planned setup, the findings, and then the corpus, starting with the entries that added coverage.
+    pub sequences: Vec<Sequence>,
+}
+
+/// The calls of all trials of a contract.
+#[derive(Default)]
+pub(crate) struct Log {
+    calls: Vec<ObservedCall>,
+    /// The locks at which each function has reverted.
+    reverted: BTreeMap<String, BTreeSet<Lock>>,
+}
+
+/// A rule that held, with the calls that exercised it.
+pub(crate) struct Learned<'a> {
+    pub(crate) rule: Rule,
+    pub(crate) calls: Vec<&'a ObservedCall>,
+}
+
+/// The rules of the contract whose worlds these are. `may_go_on` is asked between turns, and may wait. `None` if it has refused.
+pub fn learn(worlds: &[Explored], seed: u64, may_go_on: &dyn Fn() -> bool) -> Option<RuleSet> {
+    let Some(first) = worlds.first() else { return Some(RuleSet::default()) };
+    let build = &first.harness.build;
+    let terms = Arc::new(Terms::of(build, first.harness.contract));
+    let mut log = Log::default();
+    if !try_worlds(worlds, &terms, &mut log, (seed, GAS * rule_effort()), may_go_on) {
+        return None;
+    }
+    let rules = log.rules(build, &terms).into_iter().map(|learned| learned.rule);
+    Some(RuleSet::new(&terms, rules.collect()))
+}
+
+/// Runs a trial in each world, with equal parts of the gas. Returns whether all have ended.
+pub(crate) fn try_worlds(
+    worlds: &[Explored],
+    terms: &Arc<Terms>,
+    observer: &mut dyn Observer,
+    (seed, gas): (u64, u64),
+    may_go_on: &dyn Fn() -> bool,
+) -> bool {
+    for world in worlds {
+        let mut trial = Trial::new(world.harness.clone(), terms.clone(), seed);
+        trial.add(world.sequences.iter().cloned());
+        while trial.gas() < gas / worlds.len() as u64 {
+            if !may_go_on() {
+                return false;
+            }
+            let (runs, _) = reads::with_policy(OnMiss::Drop, || trial.run(TURN_GAS, observer, &|| false));
+            if runs == 0 {
+                break;
+            }
+        }
+    }
+    true
+}
+
+impl Observer for Log {
+    fn observe(&mut self, step: Step<'_>, _: &mut Reader<'_>) {
+        self.calls.extend(step.observed);
+    }
+
+    fn observe_revert(&mut self, function: String, locks: Vec<Lock>) {
+        self.reverted.entry(function).or_default().extend(locks);
+    }
+}
+
+impl Log {
+    /// The rules whose breach is worth a warning, in their order.
+    pub(crate) fn rules(&self, build: &Build, terms: &Terms) -> Vec<Learned<'_>> {
+        let mut learned = self.comparisons(terms, self.proposed_comparisons(terms));
+        let amounts = BTreeSet::from_iter(learned.iter().flat_map(|learned| match &learned.rule.0 {
+            Form::Comparison(comparison) => Vec::from_iter(comparison.terms()),
+            _ => Vec::new(),
+        }));
+        learned.extend(self.closed(terms, &amounts));
+        learned.extend(self.locked(terms));
+
+        let pairs = self.proposals(|call| ZeroTogether::proposed_by(terms, call));
+        learned.extend(self.survivors(pairs, Form::ZeroTogether, ZeroTogether::is_convincing));
+
+        let lowered = Lowered::in_contract(build, &terms.names);
+        let mut growing = self.proposals(|call| NeverFalls::proposed_by(terms, call));
+        growing.retain(|rule| !lowered.contradicts(rule, terms));
+        learned.extend(self.survivors(growing, Form::NeverFalls, NeverFalls::is_convincing));
+        learned
+    }
+
+    pub(crate) fn proposed_comparisons(&self, terms: &Terms) -> BTreeSet<Comparison> {
+        let mut proposals = BTreeSet::new();
+        for call in &self.calls {
+            proposals.extend(Comparison::of_equal_pairs(terms, &call.after));
+            proposals.extend(Comparison::of_totals(terms, call));
+            if proposals.len() >= MAX_COMPARISONS {
+                break;
+            }
+        }
+        proposals
+    }
+
+    pub(crate) fn comparisons(&self, terms: &Terms, proposals: BTreeSet<Comparison>) -> Vec<Learned<'_>> {
+        let most_tokens = self.calls.iter().map(|call| call.after.tokens).max().unwrap_or_default();
+        let proposals = proposals.into_iter().map(|mut comparison| {
+            if comparison.operator == Operator::AtLeast {
+                comparison.tokens = most_tokens;
+            }
+            comparison
+        });
+        self.survivors(proposals, Form::Comparison, |comparison, calls| comparison.is_convincing(terms, calls))
+    }
+
+    /// Restricted variables come first, and among them those without entries.
+    fn closed(&self, terms: &Terms, amounts: &BTreeSet<TermId>) -> Vec<Learned<'_>> {
+        let mut proposals = Closed::proposed_by(terms, &self.calls, amounts);
+        proposals.sort_by_key(|rule| {
+            let term = terms.get(rule.effect.term);
+            (!rule.is_restricted, !term.is_stored(), term.is_keyed(), std::cmp::Reverse(rule.effect.action))
+        });
+        let rules = proposals.into_iter().map(|rule| Rule(Form::Closed(rule)));
+        // A stranger's failed attempts are the evidence, and a setting may change only a few times.
+        rules.filter_map(|rule| Some(Learned { calls: self.keepers(&rule)?, rule })).collect()
+    }
+
+    fn locked(&self, terms: &Terms) -> Vec<Learned<'_>> {
+        let proposals = self.proposals(|call| Locked::proposed_by(terms, call, &self.reverted));
+        let mut strongest = Vec::<Learned<'_>>::new();
+        for next in self.survivors(proposals, Form::Locked, |_, _| true) {
+            let is_implied = strongest.iter().any(|known| match (&known.rule.0, &next.rule.0) {
+                (Form::Locked(known), Form::Locked(next)) => known.overlaps(next),
+                _ => false,
+            });
+            if !is_implied {
+                strongest.push(next);
+            }
+        }
+        strongest
+    }
+
+    fn proposals<T: Ord>(&self, propose: impl Fn(&ObservedCall) -> Vec<T>) -> BTreeSet<T> {
+        self.calls.iter().flat_map(propose).collect()
+    }
+
+    /// The proposals that no call has broken, and for which there is enough evidence.
+    fn survivors<T: Clone>(
+        &self,
+        proposals: impl IntoIterator<Item = T>,
+        form: fn(T) -> Form,
+        is_convincing: impl Fn(&T, &[&ObservedCall]) -> bool,
+    ) -> Vec<Learned<'_>> {
+        let mut learned = Vec::new();
+        for proposal in proposals {
+            let rule = Rule(form(proposal.clone()));
+            if let Some(calls) = self.keepers(&rule)
+                && calls.len() as u64 >= MIN_CHECKS
+                && is_convincing(&proposal, &calls)
+            {
+                learned.push(Learned { rule, calls });
+            }
+        }
+        learned
+    }
+
+    /// The calls that have kept a rule; `None` if one has broken it.
+    fn keepers(&self, rule: &Rule) -> Option<Vec<&ObservedCall>> {
+        let mut keepers = Vec::new();
+        for call in &self.calls {
+            match rule.judge(call) {
+                Verdict::Unaffected => {}
+                Verdict::Kept => keepers.push(call),
+                Verdict::Broken => return None,
+            }
+        }
+        Some(keepers)
+    }
+}

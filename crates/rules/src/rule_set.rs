@@ -1,0 +1,59 @@
+//! A [`RuleSet`] holds the rules of one version of a contract, and carries them over to another.
+
+use crate::{
+    lowered::Lowered,
+    rule::{Form, Rule},
+    terms::{TermId, TermKey, Terms},
+};
+use bellwether_source::compile::{Build, ContractId};
+use serde::{Deserialize, Serialize};
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RuleSet {
+    /// All terms of that version.
+    terms: Vec<TermKey>,
+    rules: Vec<Rule>,
+}
+
+impl RuleSet {
+    pub(crate) fn new(terms: &Terms, rules: Vec<Rule>) -> Self {
+        Self { terms: terms.iter().map(|(_, term)| term.key.clone()).collect(), rules }
+    }
+
+    /// The rules that apply to a version of the contract, in words.
+    pub fn texts(&self, build: &Build, contract: ContractId) -> Vec<String> {
+        let terms = Terms::of(build, contract);
+        self.for_version(build, &terms).iter().flatten().map(|rule| rule.text(&terms)).collect()
+    }
+
+    /// Each rule in the terms of a version of the contract. A rule follows a variable that has moved or has another name.
+    /// It is `None` if a variable is gone or has another kind of type, or if the code now subtracts from one that never fell.
+    pub fn for_version(&self, build: &Build, terms: &Terms) -> Vec<Option<Rule>> {
+        let lowered = Lowered::in_contract(build, &terms.names);
+        let carry_over = |rule: &Rule| {
+            let mut rule = rule.clone();
+            for term in rule.terms_mut() {
+                *term = self.successor(self.terms.get(*term)?, terms)?;
+            }
+            match &rule.0 {
+                Form::NeverFalls(form) if lowered.contradicts(form, terms) => None,
+                _ => Some(rule),
+            }
+        };
+        self.rules.iter().map(carry_over).collect()
+    }
+
+    fn successor(&self, old: &TermKey, terms: &Terms) -> Option<TermId> {
+        let has_same_type = |new: &TermKey| new.sort == old.sort && new.keys == old.keys;
+        if let Some(id) = terms.named(&old.name) {
+            return has_same_type(&terms.get(id).key).then_some(id);
+        }
+        let is_renamed = |new: &TermKey| {
+            !old.position.is_empty()
+                && new.position == old.position
+                && has_same_type(new)
+                && self.terms.iter().all(|known| known.name != new.name)
+        };
+        terms.iter().find(|(_, term)| is_renamed(&term.key)).map(|(id, _)| id)
+    }
+}

@@ -1,0 +1,191 @@
+//! [`BaseRules`] learns the rules of the edited contracts on the base revision, and has a campaign check the edits against them.
+//!
+//! The base gets a campaign of its own, with its own tests as worlds. Its corpus is then attacked by a trial.
+
+use super::{
+    revision::{Baseline, Job, is_written, without_via_ir},
+    rule_cache::RuleCache,
+};
+use crate::deadline::Deadline;
+use bellwether_campaign::{Campaign, Pool, Round};
+use bellwether_fuzzer::{ContractSurvey, Options, work::SECOND};
+use bellwether_oracle::oracle;
+use bellwether_rules::{RuleSet, learn};
+use bellwether_search::tuning::overrides::rule_effort;
+use bellwether_source::{
+    compile::{Build, Compiler, ContractId},
+    project::Project,
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+// These limits are heuristics.
+/// The work of one round, and the rounds of search for each contract.
+const ROUND: u64 = SECOND / 4;
+const ROUNDS_PER_CONTRACT: usize = 8;
+/// The most rounds for all contracts of an edit.
+const MAX_ROUNDS: usize = 24;
+/// The most contracts whose rules are learned at once. An edit of a shared base changes many.
+const MAX_CONTRACTS: usize = 6;
+/// The transactions without new coverage after which a contract's search ends.
+const QUIET_AFTER: u64 = 10_000;
+/// The rules are cached by code alone, so they must not depend on a run's seed.
+const SEED: u64 = 1;
+
+const NO_TIME: &str = "the time ran out; allow more `--seconds`";
+
+pub(crate) struct BaseRules {
+    /// The name of the base.
+    name: String,
+    /// The base's build for the behaviour diff.
+    before: Arc<Build>,
+    /// Compiles the whole base.
+    whole: Job,
+    cache: RuleCache,
+}
+
+/// Where and when the work of learning may run.
+pub(crate) struct Resources<'a> {
+    pub(crate) compiler: &'a dyn Fn() -> Compiler,
+    pub(crate) pool: &'a Pool,
+    pub(crate) workers: usize,
+    /// Asked between turns. It may wait for a better moment, and ends the work by returning false.
+    pub(crate) may_go_on: &'a dyn Fn() -> bool,
+}
+
+impl Baseline {
+    /// `before` is the build that the behaviour of `build` is compared with.
+    pub(crate) fn rules(&self, project: &Project, build: &Build, before: &Arc<Build>) -> BaseRules {
+        let own = build.sources.iter().filter(|source| is_written(source) && (!source.foreign || source.is_test));
+        let existed = own.map(|source| &source.path).filter(|path| self.texts.contains_key(path));
+        let files = BTreeSet::from_iter(existed.chain(self.removed(project)).cloned());
+        let mut earlier = without_via_ir(&self.project(project));
+        // The fuzzers only supply call sequences.
+        earlier.configure(oracle::only(|_| false));
+        BaseRules {
+            name: self.name.clone(),
+            before: before.clone(),
+            whole: Job { project: earlier, files: files.into_iter().collect(), texts: self.overlay(build) },
+            cache: RuleCache::of(project),
+        }
+    }
+}
+
+impl BaseRules {
+    /// Starts to check the rules that are in the cache. Returns the edited contracts that have none there.
+    pub(crate) fn check_cached(&self, campaign: &Campaign) -> Vec<ContractId> {
+        let mut missing = Vec::new();
+        for contract in campaign.edited_contracts() {
+            match self.cache.load(&self.before, contract) {
+                Some(rules) => campaign.check_rules(&self.before, &self.name, contract, &rules),
+                None => missing.push(contract),
+            }
+        }
+        missing
+    }
+
+    /// Starts to check the rules of all edited contracts, and learns them first if need be. Returns a note on each contract whose
+    /// rules could not be learned.
+    pub(crate) fn check(&self, campaign: &Campaign, resources: &Resources<'_>) -> Vec<String> {
+        let missing = self.check_cached(campaign);
+        let mut notes = Vec::new();
+        for (contract, learned) in self.learn(&missing, resources) {
+            match learned {
+                Ok(rules) => campaign.check_rules(&self.before, &self.name, contract, &rules),
+                Err(why) => {
+                    notes.push(format!("no rules of {} were learned: {why}", self.before.contract(contract).name))
+                }
+            }
+        }
+        notes
+    }
+
+    /// Learns and caches the rules of some contracts of the diff's build.
+    pub(crate) fn learn(
+        &self,
+        contracts: &[ContractId],
+        resources: &Resources<'_>,
+    ) -> BTreeMap<ContractId, Result<RuleSet, String>> {
+        let (now, later) = contracts.split_at(contracts.len().min(MAX_CONTRACTS));
+        let too_many = format!("a run learns those of {MAX_CONTRACTS} contracts; run it again");
+        let mut results = BTreeMap::from_iter(later.iter().map(|contract| (*contract, Err(too_many.clone()))));
+        if now.is_empty() {
+            return results;
+        }
+        let build = self.whole.clone().run((resources.compiler)());
+        let in_build = |contract: ContractId| {
+            let (file, name) = self.before.qualified_name(contract);
+            build.find_contract(file, name)
+        };
+        let campaign = self.search(&build, &now.iter().copied().filter_map(in_build).collect(), resources);
+        let surveys = campaign.as_ref().map(|campaign| campaign.survey().contracts);
+        for &contract in now {
+            let rules = surveys.as_ref().map_err(|why| String::clone(why)).and_then(|surveys| {
+                let survey = surveys.iter().find(|survey| Some(survey.harness.contract) == in_build(contract));
+                let survey = survey.filter(|survey| survey.executions > 0 && survey.given_up.is_none());
+                let survey = survey
+                    .ok_or_else(|| format!("it cannot be fuzzed at {}; add a test that deploys it", self.name))?;
+                learn_from(survey, &self.cache, resources.may_go_on).ok_or_else(|| NO_TIME.to_owned())
+            });
+            results.insert(contract, rules);
+        }
+        results
+    }
+
+    /// A campaign that has fuzzed some contracts of the whole base.
+    fn search(
+        &self,
+        build: &Arc<Build>,
+        contracts: &BTreeSet<ContractId>,
+        resources: &Resources<'_>,
+    ) -> Result<Campaign, String> {
+        if contracts.is_empty() {
+            return Err(format!("it does not compile at {}; choose another revision", self.name));
+        }
+        let names = contracts.iter().map(|id| build.shown_name(*id)).map(|(file, name)| format!("{file}:{name}"));
+        let options = Options {
+            workers: resources.workers,
+            seed: SEED,
+            executions: Some(u64::MAX),
+            until_quiet: true,
+            quiet_after: QUIET_AFTER * rule_effort(),
+            contracts: names.collect(),
+            ..Options::default()
+        };
+        let campaign = Campaign::start_in(resources.pool, options, Arc::new(drop))
+            .map_err(|error| format!("cannot start a thread: {error}"))?;
+        // Nothing runs before the first round.
+        campaign.start_round(Round::Diff, 0);
+        if !(resources.may_go_on)() {
+            return Err(NO_TIME.to_owned());
+        }
+        campaign.rebase(build, &self.whole.project.config, 1);
+        for _ in 0..MAX_ROUNDS.min(ROUNDS_PER_CONTRACT * contracts.len()) {
+            if !campaign.start_round(Round::Search(contracts.clone()), ROUND * rule_effort()) {
+                break;
+            }
+            loop {
+                let has_ended = campaign.ends_round_within(Deadline::TICK);
+                if !(resources.may_go_on)() {
+                    return Err(NO_TIME.to_owned());
+                }
+                if has_ended {
+                    break;
+                }
+            }
+        }
+        Ok(campaign)
+    }
+}
+
+/// Learns and caches the rules of a contract that a campaign has fuzzed. `None` if the work was ended.
+pub(crate) fn learn_from(survey: &ContractSurvey, cache: &RuleCache, may_go_on: &dyn Fn() -> bool) -> Option<RuleSet> {
+    let worlds = Some(survey.explored()).filter(|worlds| !worlds.is_empty())?;
+    let (build, contract) = (&survey.harness.build, survey.harness.contract);
+    let rules = learn(&worlds, SEED, may_go_on)?;
+    tracing::debug!("rules of {}: {}", build.contract(contract).name, rules.texts(build, contract).join("; "));
+    cache.store(build, contract, &rules);
+    Some(rules)
+}

@@ -1,0 +1,137 @@
+//! A [`Learner`] is the thread that learns the rules of a project's baseline. It works at the lowest priority, and waits while an
+//! edit is being searched.
+
+use crate::baseline::{BaseRules, Resources, RuleCache, learn_from};
+use bellwether_campaign::{Campaign, Pool, yield_to_others};
+use bellwether_fuzzer::ContractSurvey;
+use bellwether_source::compile::{Build, Compiler};
+use bellwether_world::harness::HarnessKind;
+use std::{
+    cell::RefCell,
+    collections::BTreeSet,
+    panic::{AssertUnwindSafe, catch_unwind},
+    path::PathBuf,
+    sync::{
+        Arc, Weak,
+        mpsc::{Receiver, RecvTimeoutError, Sender, TryRecvError, channel},
+    },
+    time::Duration,
+};
+
+// These limits are heuristics.
+/// How often a waiting learner looks whether it may go on.
+const POLL: Duration = Duration::from_millis(500);
+/// How often it looks for contracts of the open file that have been fuzzed enough.
+const IDLE_POLL: Duration = Duration::from_secs(5);
+/// The transactions after which the corpus of an unedited contract is as good as that of a search for its rules.
+const ENOUGH_TRANSACTIONS: u64 = 30_000;
+
+/// What there is to learn for one build.
+pub(super) struct Lesson {
+    pub(super) campaign: Weak<Campaign>,
+    pub(super) build: Arc<Build>,
+    pub(super) cache: RuleCache,
+    /// The files that differ from the baseline.
+    pub(super) edited: BTreeSet<PathBuf>,
+    /// `None` if no production code is edited.
+    pub(super) base: Option<BaseRules>,
+    pub(super) compiler: Box<dyn Fn() -> Compiler + Send>,
+}
+
+pub(super) struct Learner {
+    pool: Pool,
+    lessons: Receiver<Lesson>,
+    /// The newest lesson that has arrived during the work on another.
+    next: RefCell<Option<Lesson>>,
+}
+
+impl Learner {
+    /// Starts the thread, which exits when the returned sender is dropped.
+    pub(super) fn start(pool: Pool) -> std::io::Result<Sender<Lesson>> {
+        let (send, lessons) = channel();
+        let learner = Self { pool, lessons, next: RefCell::default() };
+        std::thread::Builder::new().name("rules".to_owned()).spawn(move || learner.work())?;
+        Ok(send)
+    }
+
+    fn work(&self) {
+        yield_to_others();
+        while let Some(lesson) = self.next.take().or_else(|| self.lessons.recv().ok()) {
+            if catch_unwind(AssertUnwindSafe(|| self.take(&lesson))).is_err() {
+                tracing::error!("internal error: learning the rules of the baseline panicked");
+            }
+        }
+    }
+
+    /// Returns once there is a newer lesson, or none will come.
+    fn take(&self, lesson: &Lesson) {
+        if let Some(base) = &lesson.base {
+            self.learn_edited(lesson, base);
+        }
+        let mut done = BTreeSet::new();
+        while self.next.borrow().is_none() {
+            match self.lessons.recv_timeout(IDLE_POLL) {
+                Ok(next) => *self.next.borrow_mut() = Some(next),
+                Err(RecvTimeoutError::Timeout) => self.learn_open_file(lesson, &mut done),
+                Err(RecvTimeoutError::Disconnected) => return,
+            }
+        }
+    }
+
+    /// A save does not end this work, since its result is as good for the next build.
+    fn learn_edited(&self, lesson: &Lesson, base: &BaseRules) {
+        let Some(missing) = lesson.campaign.upgrade().map(|campaign| base.check_cached(&campaign)) else { return };
+        let may_go_on = || self.wait_for_spare_time(lesson);
+        if missing.is_empty() || !may_go_on() {
+            return;
+        }
+        let resources = Resources { compiler: &lesson.compiler, pool: &self.pool, workers: 1, may_go_on: &may_go_on };
+        for why in base.learn(&missing, &resources).into_values().filter_map(Result::err) {
+            tracing::info!("the rules of an edited contract were not learned: {why}");
+        }
+        if let Some(campaign) = lesson.campaign.upgrade() {
+            base.check_cached(&campaign);
+        }
+    }
+
+    /// Learns from the running campaign, before the first edit. `done` holds the files that need no more of that.
+    fn learn_open_file(&self, lesson: &Lesson, done: &mut BTreeSet<PathBuf>) {
+        let Some(campaign) = lesson.campaign.upgrade().filter(|campaign| campaign.has_spare_time()) else { return };
+        let Some(file) = campaign.open_file().filter(|file| !done.contains(file)) else { return };
+        let is_in_file = |survey: &ContractSurvey| {
+            let (build, contract) = (&survey.harness.build, survey.harness.contract);
+            let source = build.contract(contract).source;
+            build.id == lesson.build.id
+                && build.source(source).path == file
+                && survey.harness.kind() == HarnessKind::Contract
+                && !build.is_wrapper(contract)
+                && build.imported_by(source).iter().all(|id| !lesson.edited.contains(&build.source(*id).path))
+                && lesson.cache.load(build, contract).is_none()
+        };
+        let contracts = Vec::from_iter(campaign.survey().contracts.into_iter().filter(is_in_file));
+        let is_quiet = campaign.progress().iter().all(|progress| progress.quiet);
+        drop(campaign);
+
+        let is_ready = |survey: &&ContractSurvey| survey.executions >= ENOUGH_TRANSACTIONS;
+        if is_quiet || contracts.iter().all(|survey| is_ready(&survey)) {
+            done.insert(file);
+        }
+        for survey in contracts.iter().filter(is_ready) {
+            learn_from(survey, &lesson.cache, &|| self.wait_for_spare_time(lesson));
+        }
+    }
+
+    /// Returns false if the project has been closed.
+    fn wait_for_spare_time(&self, lesson: &Lesson) -> bool {
+        loop {
+            match self.lessons.try_recv() {
+                Ok(next) => *self.next.borrow_mut() = Some(next),
+                Err(TryRecvError::Disconnected) => return false,
+                Err(TryRecvError::Empty) => match lesson.campaign.upgrade().map(|campaign| campaign.has_spare_time()) {
+                    Some(false) => std::thread::sleep(POLL),
+                    has_spare_time => return has_spare_time.is_some(),
+                },
+            }
+        }
+    }
+}

@@ -1,0 +1,194 @@
+//! The rules that are learned on one build, and checked on an edit of it.
+
+use crate::support::{forge::forge_test, running::Running, sandbox::Sandbox};
+use bellwether_diff::{Change, ChangeKind, Version};
+use bellwether_fuzzer::{Event, Options};
+use bellwether_rules::{RuleSet, learn};
+use bellwether_source::compile::{Build, ContractId};
+use std::sync::{Arc, LazyLock};
+
+const STAKING: &str = "pragma solidity ^0.8.20;
+contract Staking {
+    address admin = msg.sender;
+    bool paused;
+    uint rate;
+    uint totalStaked;
+    uint deposited;
+    mapping(address => uint) staked;
+    mapping(address => uint) since;
+    function setRate(uint to) external { require(msg.sender == admin); rate = to; }
+    function setPaused(bool to) external { require(msg.sender == admin); paused = to; }
+    function stake() external payable {
+        require(msg.value > 0);
+        staked[msg.sender] += msg.value; totalStaked += msg.value;
+        deposited += msg.value; since[msg.sender] = block.timestamp;
+    }
+    function reduce(uint amount) external {
+        require(!paused && amount < staked[msg.sender]);
+        staked[msg.sender] -= amount; totalStaked -= amount;
+        payable(msg.sender).transfer(amount);
+    }
+    function exit() external {
+        require(!paused);
+        uint amount = staked[msg.sender];
+        totalStaked -= amount; delete staked[msg.sender]; delete since[msg.sender];
+        payable(msg.sender).transfer(amount);
+    }
+    // New functions.
+}";
+const NEW: &str = "// New functions.";
+
+static BASE: LazyLock<Base> = LazyLock::new(|| Base::of(STAKING));
+
+struct Base {
+    source: String,
+    contract: ContractId,
+    rules: RuleSet,
+    texts: Vec<String>,
+}
+
+impl Base {
+    fn of(source: &str) -> Self {
+        let running = Running::until_plateau(4_000, 1, &mut Sandbox::single(source));
+        let survey = running.campaign.survey().contracts.remove(0);
+        let (build, contract) = (&survey.harness.build, survey.harness.contract);
+        let rules = learn(&survey.explored(), 1, &|| true).unwrap();
+        Self { source: source.to_owned(), contract, texts: rules.texts(build, contract), rules }
+    }
+
+    fn edited(&self, edits: &[(&str, &str)]) -> (Sandbox, [Arc<Build>; 2]) {
+        let mut sandbox = Sandbox::new("//- foundry.toml\n");
+        let edited = edits.iter().fold(self.source.clone(), |text, (old, new)| {
+            assert!(text.contains(old), "{old}");
+            text.replace(old, new)
+        });
+        let builds = [&self.source, &edited].map(|text| {
+            sandbox.write("src/A.sol", text);
+            sandbox.build()
+        });
+        assert!(!builds[1].has_errors(), "{:?}", builds[1].diagnostics);
+        (sandbox, builds)
+    }
+
+    fn breaches(&self, edits: &[(&str, &str)]) -> (Sandbox, Vec<Arc<Change>>) {
+        let (sandbox, [before, after]) = self.edited(edits);
+        let options = Options { workers: 1, seed: 1, executions: Some(12_000), ..Options::default() };
+        let Running { campaign, events } = Running::start_with(options);
+        campaign.set_paused(true);
+        campaign.rebase(&after, &sandbox.project().config, 1);
+        campaign.compare(before.clone(), &after, || ());
+        campaign.check_rules(&before, "HEAD", self.contract, &self.rules);
+        campaign.set_paused(false);
+        while !matches!(events.recv(), Event::Quiet { .. }) {}
+        let changes = campaign.diff_report().changes.into_iter();
+        (sandbox, changes.filter(|change| change.kind == ChangeKind::BrokenRule).collect())
+    }
+
+    fn messages(&self, edits: &[(&str, &str)]) -> Vec<String> {
+        self.breaches(edits).1.iter().map(|change| change.message.clone()).collect()
+    }
+}
+
+#[test]
+fn each_form_is_learned_and_a_refuted_rule_is_not() {
+    for rule in [
+        "`sum(staked) == totalStaked`",
+        "`address(this).balance >= totalStaked`",
+        "the rule that only `admin` can change `rate`",
+        "the rule that no call can pay out ether while `paused` is true",
+        "the rule that `staked[…]` and `since[…]` are zero together",
+        "the rule that `deposited` never falls",
+    ] {
+        assert!(BASE.texts.iter().any(|text| text == rule), "{rule}: {:#?}", BASE.texts);
+    }
+    assert!(!BASE.texts.iter().any(|text| text.contains("== deposited")), "{:#?}", BASE.texts);
+}
+
+#[test]
+fn an_edit_names_the_rule_that_it_breaks() {
+    for (old, new, expected) in [
+        ("totalStaked -= amount; delete", "delete", "`exit` breaks `sum(staked) == totalStaked`, which held at HEAD"),
+        ("delete since[msg.sender];", "", "`exit` breaks the rule that `staked[…]` and `since[…]` are zero together"),
+        ("require(!paused);", "", "while `paused` is true"),
+        ("deposited += msg.value", "deposited = msg.value", "`stake` breaks the rule that `deposited` never falls"),
+    ] {
+        let messages = BASE.messages(&[(old, new)]);
+        assert!(matches!(&messages[..], [only] if only.contains(expected)), "{expected}: {messages:?}");
+    }
+}
+
+#[test]
+fn a_new_function_is_bound_by_the_rules() {
+    for (function, expected) in [
+        ("function top() external payable { staked[msg.sender] += msg.value; }", "`top` breaks `sum(staked) =="),
+        ("function bump() external { rate++; }", "`bump` breaks the rule that only `admin` can"),
+    ] {
+        let messages = BASE.messages(&[(NEW, function)]);
+        assert!(matches!(&messages[..], [only] if only.starts_with(expected)), "{expected}: {messages:?}");
+    }
+}
+
+#[test]
+fn an_edit_that_keeps_the_rules_breaks_none() {
+    let rescue = "function rescue(address user) external {
+        require(msg.sender == admin); uint amount = staked[user];
+        totalStaked -= amount; delete staked[user]; delete since[user]; payable(user).transfer(amount); }";
+    assert_eq!(BASE.messages(&[(NEW, rescue), ("msg.value > 0", "msg.value > 9")]), [""; 0]);
+}
+
+#[test]
+fn rules_follow_a_renamed_or_moved_variable_and_leave_a_retyped_one() {
+    let dropped_debit = ("totalStaked -= amount; delete", "delete");
+    let renamed = BASE.messages(&[dropped_debit, ("totalStaked", "total")]);
+    assert!(renamed[0].contains("`sum(staked) == total`"), "{renamed:?}");
+    let moved = BASE.messages(&[dropped_debit, ("uint rate;", "uint spare; uint rate;")]);
+    assert!(moved[0].contains("`sum(staked) == totalStaked`"), "{moved:?}");
+
+    let (_sandbox, [_, retyped]) = BASE.edited(&[("uint rate;", "int rate;"), ("setRate(uint", "setRate(int")]);
+    let kept = BASE.rules.texts(&retyped, BASE.contract);
+    assert!(!kept.is_empty() && !kept.iter().any(|text| text.contains("`rate`")), "{kept:#?}");
+}
+
+#[test]
+fn a_rule_that_the_same_calls_break_on_the_base_is_not_reported() {
+    let buggy = Base {
+        source: STAKING.replace("totalStaked -= amount; delete", "delete"),
+        contract: BASE.contract,
+        rules: BASE.rules.clone(),
+        texts: Vec::new(),
+    };
+    assert_eq!(
+        buggy.messages(&[("uint amount = staked[msg.sender];", "uint amount = staked[msg.sender] + 0;")]),
+        [""; 0]
+    );
+}
+
+#[test]
+fn hundreds_of_variables_with_equal_values_are_bounded() {
+    let variables = String::from_iter((0..300).map(|at| format!("uint v{at}; ")));
+    let writes = String::from_iter((0..300).map(|at| format!("v{at} += amount; ")));
+    let base = Base::of(&format!(
+        "pragma solidity ^0.8.20; contract Wide {{ {variables} mapping(address => uint) held;
+            function add(uint64 amount) external {{ held[msg.sender] += amount; {writes} }} }}"
+    ));
+    assert!(base.texts.iter().any(|text| text == "`sum(held) == v299`"), "{} rules", base.texts.len());
+}
+
+#[test]
+fn under_forge_the_test_for_a_rule_fails_on_the_edit_alone() {
+    let edits = [("totalStaked -= amount; delete", "delete"), (NEW, "function bump() external { rate++; }")];
+    let (sandbox, changes) = BASE.breaches(&edits);
+    let mut text = String::new();
+    for change in &changes {
+        text = change.pin(Version::Before, &sandbox.project(), Some(&text)).unwrap().change.apply(&text);
+    }
+    sandbox.write("test/Staking.bellwether.t.sol", &text);
+    let solc = &changes[0].harness.compiled().solc.to_string()[..6];
+    let broken = forge_test(&sandbox.root(), &[solc], &[]);
+    assert_eq!((broken.passed.len(), broken.failed.len()), (0, 2), "{}\n{text}", broken.output);
+
+    let fixed = STAKING.replace(NEW, "function bump() external { require(msg.sender == admin); rate++; }");
+    sandbox.write("src/A.sol", &fixed);
+    let fixed = forge_test(&sandbox.root(), &[solc], &[]);
+    assert_eq!((fixed.passed.len(), fixed.failed.len()), (2, 0), "{}\n{text}", fixed.output);
+}
