@@ -12,6 +12,7 @@ contract Staking {
     address admin = msg.sender;
     bool paused;
     uint rate;
+    uint deadline = block.timestamp + 90 days;
     uint totalStaked;
     uint deposited;
     mapping(address => uint) staked;
@@ -19,7 +20,7 @@ contract Staking {
     function setRate(uint to) external { require(msg.sender == admin); rate = to; }
     function setPaused(bool to) external { require(msg.sender == admin); paused = to; }
     function stake() external payable {
-        require(msg.value > 0);
+        require(msg.value > 0 && block.timestamp < deadline);
         staked[msg.sender] += msg.value; totalStaked += msg.value;
         deposited += msg.value; since[msg.sender] = block.timestamp;
     }
@@ -98,6 +99,8 @@ fn each_form_is_learned_and_a_refuted_rule_is_not() {
         "the rule that no call can pay out ether while `paused` is true",
         "the rule that `staked[…]` and `since[…]` are zero together",
         "the rule that `deposited` never falls",
+        "the rule that no call can pay out ether unless `totalStaked` moves by the same amount",
+        "`stake` keeps the rule that it cannot raise `totalStaked` without updating `deposited`",
     ] {
         assert!(BASE.texts.iter().any(|text| text == rule), "{rule}: {:#?}", BASE.texts);
     }
@@ -111,6 +114,8 @@ fn an_edit_names_the_rule_that_it_breaks() {
         ("delete since[msg.sender];", "", "`exit` breaks the rule that `staked[…]` and `since[…]` are zero together"),
         ("require(!paused);", "", "while `paused` is true"),
         ("deposited += msg.value", "deposited = msg.value", "`stake` breaks the rule that `deposited` never falls"),
+        ("deposited += msg.value;", "", "`deposited`"),
+        (" && block.timestamp < deadline", "", "`deadline`"),
     ] {
         let messages = BASE.messages(&[(old, new)]);
         assert!(matches!(&messages[..], [only] if only.contains(expected)), "{expected}: {messages:?}");

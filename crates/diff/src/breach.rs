@@ -10,6 +10,7 @@ use super::{
 };
 use bellwether_evm::evm::{Snapshot, Status};
 use bellwether_finding::{Assertion, BEHAVIOUR, ignored_at, summarise};
+use bellwether_oracle::experiment::Law;
 use bellwether_rules::{Cells, ObservedCall, Reader, Rule};
 use bellwether_source::project::Level;
 use bellwether_world::{
@@ -45,8 +46,13 @@ struct Broken {
 
 /// The same sequence on the baseline.
 enum OnBaseline {
-    /// The rule holds throughout. The values are `None` if the last call reverts.
-    Kept(Option<Vec<String>>),
+    /// The rule holds throughout.
+    Kept {
+        /// `None` if the last call reverts.
+        values: Option<Vec<String>>,
+        /// The update that the last call makes only here.
+        update: Option<Law>,
+    },
     Broken,
     NotDeployed,
 }
@@ -77,8 +83,8 @@ impl Replayer<'_> {
             return None;
         }
         let Broken { edits, values, mut assertions } = self.on_current_build(breach, sequence)?;
-        let old_values = match self.on_baseline(breach, sequence) {
-            OnBaseline::Kept(values) => values,
+        let (old_values, update) = match self.on_baseline(breach, sequence) {
+            OnBaseline::Kept { values, update } => (values, update),
             OnBaseline::Broken => {
                 self.rules.refute(breach.rule);
                 return None;
@@ -91,6 +97,8 @@ impl Replayer<'_> {
         let is_new = last.is_some_and(|last| builds.calls_new_function(harness, last));
         if rule.forbids_call() && (is_new || old_values.is_none()) {
             assertions[0] = vec![Assertion::Ends(false, None)];
+        } else if let Some(update) = update {
+            assertions[0] = vec![Assertion::Ends(true, None), Assertion::Holds(update)];
         }
         let before = match old_values {
             _ if is_new => vec!["no such function".to_owned()],
@@ -161,8 +169,10 @@ impl Replayer<'_> {
         if calls.iter().flatten().any(|call| rule.is_broken_by(call)) {
             return OnBaseline::Broken;
         }
-        let values = calls.pop().flatten().map(|last| rule.describe(&reader, &last));
-        OnBaseline::Kept(has_succeeded.then(|| values.unwrap_or_default()))
+        let last = calls.pop().flatten();
+        let values = last.as_ref().map(|last| rule.describe(&reader, last));
+        let update = last.and_then(|last| rule.law_of_update(&reader, &last, &rules.terms[1]));
+        OnBaseline::Kept { values: has_succeeded.then(|| values.unwrap_or_default()), update }
     }
 
     fn charge(&mut self, reader: &Reader<'_>) {

@@ -208,7 +208,7 @@ impl Diff {
     }
 
     /// The changes whose calls may break a rule.
-    pub fn examples(&self) -> Vec<Arc<Change>> {
+    pub(super) fn examples(&self) -> Vec<Arc<Change>> {
         let found = self.found();
         found.earlier_breaches.iter().chain(found.changes.values()).cloned().collect()
     }

@@ -5,8 +5,7 @@ use super::{
     lockstep::{Lockstep, PairedCall},
 };
 use bellwether_evm::evm::{Call, TEST_ADDRESS};
-use bellwether_oracle::experiment::Access;
-use bellwether_oracle::experiment::{Balances, Ledger};
+use bellwether_oracle::experiment::{Access, Balances, Ledger};
 use bellwether_world::{
     harness::Harness,
     input::{Sequence, Transaction},

@@ -18,7 +18,7 @@ use bellwether_rules::{Observer, Reader, Step, Trial};
 use bellwether_search::corpus::Shared;
 use bellwether_world::{
     harness::Harness,
-    input::{CallId, Sequence},
+    input::{Adaptation, CallId, Sequence},
 };
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -41,6 +41,8 @@ pub struct RuleSearch {
     trial: Trial,
     breaches: Breaches,
     shrinking: Option<(Breach, Shrinker)>,
+    /// The examples of the diff that the trial has been given.
+    examples: Vec<Sequence>,
     /// Turns since the last change.
     pub stale_turns: u64,
 }
@@ -69,7 +71,7 @@ impl RuleSearch {
         trial.add(seeds);
         let breaches =
             Breaches { rules, unconfirmed: VecDeque::new(), attempts: BTreeMap::new(), reported: BTreeSet::new() };
-        Some(Self { diff, harness, trial, breaches, shrinking: None, stale_turns: 0 })
+        Some(Self { diff, harness, trial, breaches, shrinking: None, examples: Vec::new(), stale_turns: 0 })
     }
 
     /// Receives the fuzzers' new corpus entries and states. Those that end in an edited function go first.
@@ -84,6 +86,18 @@ impl RuleSearch {
         });
         self.trial.add_urgent(at_edit);
         self.trial.add(others);
+        self.take_examples();
+    }
+
+    /// The calls on which the two builds differ are the most likely to break a rule.
+    fn take_examples(&mut self) {
+        for example in self.diff.examples().iter().filter(|example| example.harness.key() == self.harness.key()) {
+            let sequence = Adaptation::between(&example.harness.calls, &self.harness.calls).sequence(&example.sequence);
+            if !self.examples.contains(&sequence) {
+                self.examples.push(sequence.clone());
+                self.trial.add_urgent([sequence]);
+            }
+        }
     }
 
     pub fn has_backlog(&self) -> bool {

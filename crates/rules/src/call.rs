@@ -27,7 +27,7 @@ pub struct ObservedCall {
     pub(crate) effects: BTreeSet<Effect>,
     /// The roles of the sender that the call looked up.
     pub(crate) roles: BTreeSet<Role>,
-    /// The locks that were closed before an outflow.
+    /// The locks that were closed before it.
     pub(crate) locks: BTreeSet<Lock>,
     /// Whether a stranger sent it, and paid nothing.
     pub(crate) is_by_stranger: bool,
@@ -71,6 +71,13 @@ pub(crate) enum Action {
 impl ObservedCall {
     pub(crate) fn writes_of(&self, term: TermId) -> impl Iterator<Item = &Write> {
         self.writes.iter().filter(move |write| write.cell.term == term)
+    }
+
+    /// Whether the contract has received an asset.
+    pub(crate) fn is_paid(&self, terms: &Terms) -> bool {
+        let has_risen =
+            |term: TermId| self.before.as_ref().is_some_and(|before| self.after.get(term) > before.get(term));
+        self.changed.iter().any(|term| terms.get(*term).sort() == Sort::Asset && has_risen(*term))
     }
 
     /// The slots that it changed.

@@ -3,7 +3,7 @@
 
 use crate::{
     call::ObservedCall,
-    forms::{Closed, Comparison, Lock, Locked, MIN_CHECKS, NeverFalls, Operator, Verdict, ZeroTogether},
+    forms::{Closed, Comparison, Lock, Locked, MIN_CHECKS, NeverFalls, Operator, Paired, Verdict, ZeroTogether},
     lowered::Lowered,
     reader::Reader,
     rule::{Form, Rule},
@@ -16,6 +16,7 @@ use bellwether_search::tuning::overrides::rule_effort;
 use bellwether_source::compile::Build;
 use bellwether_world::{harness::Harness, input::Sequence};
 use std::{
+    cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
 };
@@ -58,6 +59,7 @@ pub fn learn(worlds: &[Explored], seed: u64, may_go_on: &dyn Fn() -> bool) -> Op
     if !try_worlds(worlds, &terms, &mut log, (seed, GAS * rule_effort()), may_go_on) {
         return None;
     }
+    tracing::debug!("calls with an effect: {:?}", log.counts());
     let rules = log.rules(build, &terms).into_iter().map(|learned| learned.rule);
     Some(RuleSet::new(&terms, rules.collect()))
 }
@@ -97,6 +99,14 @@ impl Observer for Log {
 }
 
 impl Log {
+    fn counts(&self) -> BTreeMap<&str, usize> {
+        let mut counts = BTreeMap::new();
+        for call in &self.calls {
+            *counts.entry(call.function.as_str()).or_default() += 1;
+        }
+        counts
+    }
+
     /// The rules whose breach is worth a warning, in their order.
     pub(crate) fn rules(&self, build: &Build, terms: &Terms) -> Vec<Learned<'_>> {
         let mut learned = self.comparisons(terms, self.proposed_comparisons(terms));
@@ -114,6 +124,12 @@ impl Log {
         let mut growing = self.proposals(|call| NeverFalls::proposed_by(terms, call));
         growing.retain(|rule| !lowered.contradicts(rule, terms));
         learned.extend(self.survivors(growing, Form::NeverFalls, NeverFalls::is_convincing));
+
+        let mut pairs = Paired::kept_by(terms, &self.calls);
+        pairs.sort_by_key(|(rule, calls)| {
+            (rule.scope.clone(), Reverse(calls.len()), terms.get(rule.cause.term).is_stored())
+        });
+        learned.extend(pairs.into_iter().map(|(rule, calls)| Learned { rule: Rule(Form::Paired(rule)), calls }));
         learned
     }
 
@@ -145,7 +161,7 @@ impl Log {
         let mut proposals = Closed::proposed_by(terms, &self.calls, amounts);
         proposals.sort_by_key(|rule| {
             let term = terms.get(rule.effect.term);
-            (!rule.is_restricted, !term.is_stored(), term.is_keyed(), std::cmp::Reverse(rule.effect.action))
+            (!rule.is_restricted, !term.is_stored(), term.is_keyed(), Reverse(rule.effect.action))
         });
         let rules = proposals.into_iter().map(|rule| Rule(Form::Closed(rule)));
         // A stranger's failed attempts are the evidence, and a setting may change only a few times.
@@ -153,7 +169,7 @@ impl Log {
     }
 
     fn locked(&self, terms: &Terms) -> Vec<Learned<'_>> {
-        let proposals = self.proposals(|call| Locked::proposed_by(terms, call, &self.reverted));
+        let proposals = self.proposals(|call| Locked::proposed_by(call, &self.reverted));
         let mut strongest = Vec::<Learned<'_>>::new();
         for next in self.survivors(proposals, Form::Locked, |_, _| true) {
             let is_implied = strongest.iter().any(|known| match (&known.rule.0, &next.rule.0) {
@@ -164,6 +180,11 @@ impl Log {
                 strongest.push(next);
             }
         }
+        // A payout says more than the bookkeeping beside it.
+        strongest.sort_by_key(|learned| match &learned.rule.0 {
+            Form::Locked(rule) => (terms.get(rule.effect.term).is_stored(), !rule.effect.is_outflow(terms)),
+            _ => (true, true),
+        });
         strongest
     }
 

@@ -229,9 +229,7 @@ impl<'a> Reader<'a> {
         }
         observed.is_by_stranger = call.sender == STRANGER && call.value.is_zero() && !self.has_asked_stand_in(before);
         observed.roles = Role::of_sender(self, before, sender, observed);
-        if observed.effects.iter().any(|effect| effect.is_outflow(self.terms)) {
-            observed.locks = Lock::closed(self, before, call, &observed.writes);
-        }
+        observed.locks = Lock::closed(self, before, call, &observed.writes);
     }
 
     /// Whether the last call reached a stand-in, or called a function of an account without code.

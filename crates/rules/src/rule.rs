@@ -3,7 +3,7 @@
 use crate::{
     call::{Action, ObservedCall},
     cells::Cell,
-    forms::{Closed, Comparison, Locked, NeverFalls, Operator, Verdict, ZeroTogether},
+    forms::{Closed, Comparison, Locked, NeverFalls, Operator, Paired, Verdict, ZeroTogether},
     reader::Reader,
     terms::{Origin, Sort, TermId, Terms},
 };
@@ -27,6 +27,7 @@ pub(crate) enum Form {
     Locked(Locked),
     ZeroTogether(ZeroTogether),
     NeverFalls(NeverFalls),
+    Paired(Paired),
 }
 
 impl Rule {
@@ -37,6 +38,7 @@ impl Rule {
             Form::Locked(form) => form.judge(call),
             Form::ZeroTogether(form) => form.judge(call),
             Form::NeverFalls(form) => form.judge(call),
+            Form::Paired(form) => form.judge(call),
         }
     }
 
@@ -56,7 +58,7 @@ impl Rule {
 
     /// Whether a new function for a privileged account is likely meant to override it, as an emergency withdrawal is.
     pub fn yields_to_privilege(&self) -> bool {
-        matches!(self.0, Form::Locked(_) | Form::NeverFalls(_))
+        matches!(self.0, Form::Locked(_) | Form::NeverFalls(_) | Form::Paired(_))
     }
 
     pub(crate) fn terms_mut(&mut self) -> Vec<&mut TermId> {
@@ -65,9 +67,10 @@ impl Rule {
             Form::Closed(form) => {
                 [&mut form.effect.term].into_iter().chain(form.role.as_mut().map(|role| &mut role.0)).collect()
             }
-            Form::Locked(form) => vec![&mut form.outflow.term, &mut form.lock.term],
+            Form::Locked(form) => vec![&mut form.effect.term, &mut form.lock.term],
             Form::ZeroTogether(form) => form.0.iter_mut().collect(),
             Form::NeverFalls(form) => vec![&mut form.term],
+            Form::Paired(form) => vec![&mut form.cause.term, &mut form.term],
         }
     }
 
@@ -87,6 +90,7 @@ impl Rule {
             Form::Locked(form) => form.text(terms),
             Form::ZeroTogether(form) => form.text(terms),
             Form::NeverFalls(form) => form.text(terms),
+            Form::Paired(form) => form.text(terms),
         };
         format!("the rule that {sentence}")
     }
@@ -101,6 +105,7 @@ impl Rule {
             Form::Closed(form) => Some(("if_succeeds", form.condition(terms)?)),
             Form::Locked(form) => Some(("if_succeeds", form.condition(terms)?)),
             Form::NeverFalls(form) => Some(("if_succeeds", form.condition(terms)?)),
+            Form::Paired(_) => None,
         }
     }
 
@@ -130,7 +135,23 @@ impl Rule {
             let other = cell_text(reader, &Cell { term: other, ..write.cell.clone() });
             lines.push(format!("{other} is {}", if write.new.is_zero() { "not cleared" } else { "not set" }));
         }
+        if let Form::Paired(form) = &self.0
+            && !call.changed.contains(&form.term)
+        {
+            lines.push(format!("{} is unchanged", terms.entry_text(form.term)));
+        }
         lines
+    }
+
+    /// What a test asserts of a missing update, given the call on the version that makes it. `None` for other rules, and if the
+    /// variable has moved in the `later` version.
+    pub fn law_of_update(&self, reader: &Reader<'_>, call: &ObservedCall, later: &Terms) -> Option<Law> {
+        let Form::Paired(form) = &self.0 else { return None };
+        let key = &reader.terms.get(form.term).key;
+        later.named(&key.name).filter(|term| later.get(*term).key == *key)?;
+        let write = call.writes_of(form.term).next()?;
+        let place = Place::Slot { account: reader.account, slot: write.cell.slot, mask: write.cell.mask };
+        Some(Law::equal(place.after(), Term::Number(write.new)))
     }
 
     /// What a test asserts after a call that broke the rule and ended in this state.
@@ -156,8 +177,9 @@ impl Rule {
                 let other = place(reader.cells.entry(other, &write.cell.keys)?);
                 return Some(Law::new(other.after(), relation, Term::Number(U256::ZERO)));
             }
+            Form::Paired(_) => return None,
             Form::Closed(form) => form.effect,
-            Form::Locked(form) => form.outflow,
+            Form::Locked(form) => form.effect,
         };
         if matches!(effect.action, Action::PaysOut | Action::PaysSender) {
             let balance = balance(reader, effect.term, state)?;

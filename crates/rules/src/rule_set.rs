@@ -1,6 +1,7 @@
 //! A [`RuleSet`] holds the rules of one version of a contract, and carries them over to another.
 
 use crate::{
+    forms::{Paired, Scope},
     lowered::Lowered,
     rule::{Form, Rule},
     terms::{TermId, TermKey, Terms},
@@ -20,10 +21,16 @@ impl RuleSet {
         Self { terms: terms.iter().map(|(_, term)| term.key.clone()).collect(), rules }
     }
 
-    /// The rules that apply to a version of the contract, in words.
+    /// The rules that apply to a version of the contract, in words. One that binds a single function starts with its name.
     pub fn texts(&self, build: &Build, contract: ContractId) -> Vec<String> {
         let terms = Terms::of(build, contract);
-        self.for_version(build, &terms).iter().flatten().map(|rule| rule.text(&terms)).collect()
+        let text = |rule: &Rule| match &rule.0 {
+            Form::Paired(Paired { scope: Scope::Function(signature), .. }) => {
+                format!("`{}` keeps {}", signature.split('(').next().unwrap_or_default(), rule.text(&terms))
+            }
+            _ => rule.text(&terms),
+        };
+        self.for_version(build, &terms).iter().flatten().map(text).collect()
     }
 
     /// Each rule in the terms of a version of the contract. A rule follows a variable that has moved or has another name.

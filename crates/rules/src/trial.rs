@@ -1,5 +1,5 @@
 //! A [`Trial`] looks for calls that break rules, in one world. It replays a corpus, which has each path once, and walks on from
-//! those states. It attacks successful calls: a stranger repeats them, and an outflow is repeated behind a closed lock.
+//! those states. It attacks successful calls: a stranger repeats them, and they are repeated behind closed locks.
 //!
 //! It does not know the rules. An [`Observer`] learns them from its calls, or checks them.
 
@@ -37,8 +37,10 @@ const WALK: usize = 24;
 /// The first calls of a function with the same effects that are all attacked. Of the later ones, one in this many is.
 const ALWAYS_ATTACKED: u32 = 6;
 const LATER_ATTACKS: u32 = 8;
-/// The calls that are tried in order to close a lock before one outflow.
+/// The calls that are tried in order to close a lock before one call.
 const LOCK_ATTEMPTS: usize = 2;
+/// The days after which most deadlines have passed.
+const LONG_WAIT_DAYS: u64 = 400;
 /// The gas that stands for the work around a step that executes nothing.
 const IDLE_GAS: u64 = 50_000;
 
@@ -218,26 +220,34 @@ impl Turn<'_> {
     }
 
     fn walk(&mut self) {
-        let Some(mut state) = self.progress.walker.start() else { return };
-        for _ in 0..WALK.min(MAX_DEPTH.saturating_sub(state.depth)) {
-            let Some(transaction) = self.progress.walker.next_call(self.reader.harness, &state) else { continue };
-            let next = self.step_and_attack(&state, &transaction);
-            // A reverted call would only lengthen the sequence.
-            if !Arc::ptr_eq(&next.values, &state.values) {
-                state = next;
-            }
+        let Some(mut state) = self.progress.walker.start().filter(|state| state.depth < MAX_DEPTH) else { return };
+        for transaction in self.progress.walker.imitation(self.reader.harness, &state) {
+            state = self.advance(state, &transaction);
         }
+        for _ in 0..WALK.min(MAX_DEPTH.saturating_sub(state.depth)) {
+            let Some(transaction) = self.progress.walker.next_call(&self.reader, &state) else { continue };
+            state = self.advance(state, &transaction);
+        }
+    }
+
+    /// The state after a call. A reverted call would only lengthen the sequence, so it is left out.
+    fn advance(&mut self, state: Arc<State>, transaction: &Transaction) -> Arc<State> {
+        let next = self.step_and_attack(&state, transaction);
+        if Arc::ptr_eq(&next.values, &state.values) { state } else { next }
     }
 
     /// Runs a call, attacks it if it is due, and returns the next state.
     fn step_and_attack(&mut self, before: &Arc<State>, transaction: &Transaction) -> Arc<State> {
         let mut executed = self.execute(before, transaction);
         let state = before.then(transaction, executed.snapshot.clone(), executed.values.clone());
+        let harness = self.reader.harness;
+        let is_favoured = self.observer.favours(self.reader.executor.observation());
+        if is_favoured && harness.calls.can_change_state(transaction.call) && !harness.is_test_call(transaction.call) {
+            self.progress.walker.favour(transaction.call);
+        }
         if executed.outcome.status != Status::Success {
             return state;
         }
-        let harness = self.reader.harness;
-        let is_favoured = self.observer.favours(self.reader.executor.observation());
         let effects = executed.observed.as_ref().map(|observed| observed.effects.clone()).unwrap_or_default();
         let count = self.progress.counts.entry((transaction.call, effects.clone())).or_default();
         *count += 1;
@@ -245,17 +255,19 @@ impl Turn<'_> {
         if harness.calls.can_change_state(transaction.call) && !harness.is_test_call(transaction.call) {
             let writes = executed.observed.iter().flat_map(|observed| &observed.writes);
             let may_close_lock = writes.clone().any(|write| Lock::may_close(self.reader.terms, write));
-            self.progress.walker.add(&state, is_early, is_favoured, may_close_lock);
+            self.progress.walker.add(&state, is_early, may_close_lock);
         }
 
         let is_due = is_early || is_favoured || self.progress.walker.rng.random_ratio(1, LATER_ATTACKS);
         let is_attacked = is_due && !effects.is_empty() && transaction.sender != STRANGER;
         if is_attacked && let Some(observed) = &mut executed.observed {
-            observed.access = Some(self.repeat_as_stranger(before, transaction));
+            let access = self.repeat_as_stranger(before, transaction);
+            // A payment that fails looks like a missing role.
+            observed.access = Some(if observed.is_paid(self.reader.terms) { Access::Public } else { access });
         }
         let access = executed.observed.as_ref().and_then(|observed| observed.access);
         self.show(before, executed, &state);
-        if is_attacked && effects.iter().any(|effect| effect.is_outflow(self.reader.terms)) {
+        if is_attacked {
             self.repeat_behind_locks(before, transaction, access);
         }
         state
@@ -279,16 +291,22 @@ impl Turn<'_> {
         access.unwrap_or(Access::Public)
     }
 
-    /// Repeats an outflow without its wait, and after calls that may close a lock.
-    fn repeat_behind_locks(&mut self, before: &Arc<State>, outflow: &Transaction, access: Option<Access>) {
-        if outflow.env != EnvStep::default() {
-            self.step(before, &Transaction { env: EnvStep::default(), ..outflow.clone() }, access);
+    /// Repeats a call without its wait, after a long one, and after calls that may close a lock.
+    fn repeat_behind_locks(&mut self, before: &Arc<State>, call: &Transaction, access: Option<Access>) {
+        let at_once = Transaction { env: EnvStep::default(), ..call.clone() };
+        if at_once != *call {
+            self.step(before, &at_once, access);
+        }
+        let long_wait = EnvStep { seconds: LONG_WAIT_DAYS * 86_400, blocks: LONG_WAIT_DAYS * 7_200, ..call.env };
+        let mut late = Transaction { env: long_wait, ..call.clone() };
+        if self.reader.harness.calls.restrict(&mut late) {
+            self.step(before, &late, access);
         }
         for _ in 0..LOCK_ATTEMPTS {
             if let Some(closing) = self.progress.walker.closing_call()
                 && let Some(locked) = self.step(before, &closing, None)
             {
-                self.step(&locked, outflow, access);
+                self.step(&locked, call, access);
             }
         }
     }

@@ -1,8 +1,8 @@
 //! A [`Walker`] draws the calls of a trial's random walks from those that have succeeded. It varies their senders and amounts, so
 //! that several accounts hold odd amounts.
 
-use crate::state::State;
-use alloy_primitives::U256;
+use crate::{cells::Cell, reader::Reader, state::State};
+use alloy_primitives::{Address, U256};
 use bellwether_search::tuning::overrides::search_rng;
 use bellwether_world::{
     harness::Harness,
@@ -18,8 +18,11 @@ use std::{
     sync::Arc,
 };
 
-/// The most examples of one function. Heuristic.
+// These limits are heuristics.
+/// The most examples of one function.
 const MAX_EXAMPLES: usize = 32;
+/// The most calls of one account that another repeats.
+const MAX_IMITATED: usize = 12;
 
 pub(crate) struct Walker {
     pub(crate) rng: ChaCha8Rng,
@@ -54,9 +57,8 @@ impl Walker {
     }
 
     /// Takes the last call of a state as an example. Once a function has enough, only one with unusual effects replaces another.
-    pub(crate) fn add(&mut self, state: &Arc<State>, is_unusual: bool, is_favoured: bool, is_switch: bool) {
+    pub(crate) fn add(&mut self, state: &Arc<State>, is_unusual: bool, is_switch: bool) {
         let Some(call) = state.last_call().map(|transaction| transaction.call) else { return };
-        self.favoured.extend(is_favoured.then_some(call));
         self.switches.extend(is_switch.then_some(call));
         let examples = self.examples.entry(call).or_default();
         if examples.len() < MAX_EXAMPLES && (is_unusual || self.rng.random_ratio(1, 4)) {
@@ -66,10 +68,32 @@ impl Walker {
         }
     }
 
+    pub(crate) fn favour(&mut self, call: CallId) {
+        self.favoured.insert(call);
+    }
+
     /// The state in which a walk starts.
     pub(crate) fn start(&mut self) -> Option<Arc<State>> {
         let example = self.examples.values().choose(&mut self.rng).and_then(|examples| examples.choose(&mut self.rng));
         example.or(self.first_root.as_ref()).cloned()
+    }
+
+    /// At times, the latest calls of a state's last sender, in the name of another account. That gives two accounts a position
+    /// which takes several calls to open.
+    pub(crate) fn imitation(&mut self, harness: &Harness, state: &State) -> Vec<Transaction> {
+        let Some(model) = state.last_call().map(|call| call.sender).filter(|_| self.rng.random()) else {
+            return Vec::new();
+        };
+        let others = self.generator.senders.iter().filter(|sender| **sender != model);
+        let Some(&imitator) = others.choose(&mut self.rng) else { return Vec::new() };
+        let mut calls = state.sequence().transactions;
+        calls.retain(|call| call.sender == model && !harness.is_test_call(call.call));
+        calls.drain(..calls.len().saturating_sub(MAX_IMITATED));
+        calls.retain_mut(|call| {
+            call.put_in_place(model, imitator, &harness.calls);
+            harness.calls.restrict(call)
+        });
+        calls
     }
 
     /// A call that may close a lock.
@@ -79,7 +103,8 @@ impl Walker {
     }
 
     /// `None` if the world does not allow the call that was drawn.
-    pub(crate) fn next_call(&mut self, harness: &Harness, state: &State) -> Option<Transaction> {
+    pub(crate) fn next_call(&mut self, reader: &Reader<'_>, state: &State) -> Option<Transaction> {
+        let harness = reader.harness;
         let mut transaction = match self.known_call() {
             Some(known) if self.rng.random_ratio(7, 8) => known,
             _ => self.generator.state_changing_transaction(&mut self.rng)?,
@@ -90,6 +115,7 @@ impl Walker {
                 let sender = *self.generator.senders.choose(&mut self.rng)?;
                 transaction.put_in_place(transaction.sender, sender, &harness.calls);
             }
+            2 => self.aim_at_entry(reader, state, &mut transaction),
             _ => {}
         }
         if self.rng.random() {
@@ -105,7 +131,39 @@ impl Walker {
             1 if !self.favoured.is_empty() => self.favoured.iter().copied().choose(&mut self.rng),
             _ => functions.filter(|call| call.target == InstanceId::MAIN).choose(&mut self.rng),
         };
-        self.example_of(call?)
+        let call = call?;
+        self.example_of(call).or_else(|| Some(self.generator.transaction(&mut self.rng, call)))
+    }
+
+    /// Passes the keys of an entry that is not zero, in their order. The sender stands for the first address if it is an account's,
+    /// unless an argument is to name that account.
+    fn aim_at_entry(&mut self, reader: &Reader<'_>, state: &State, transaction: &mut Transaction) {
+        let calls = &reader.harness.calls;
+        let is_set = |cell: &&Cell| !cell.read(state.snapshot.slot(reader.account, cell.slot)).is_zero();
+        let keyed =
+            reader.terms.iter().filter(|(id, term)| term.is_keyed() && reader.cells.of_term(*id).next().is_some());
+        let Some((id, term)) = keyed.choose(&mut self.rng) else { return };
+        let Some(cell) = reader.cells.of_term(id).filter(is_set).choose(&mut self.rng) else { return };
+
+        let mut keys =
+            Vec::from_iter(term.key.keys.iter().map(|key_type| key_type == "address").zip(cell.keys.clone()));
+        let account_of = |key: U256| Address::from_word(key.into());
+        let account =
+            keys.iter().position(|(is_address, key)| *is_address && self.generator.senders.contains(&account_of(*key)));
+        if let Some(position) = account.filter(|_| self.rng.random()) {
+            transaction.put_in_place(transaction.sender, account_of(keys.remove(position).1), calls);
+        }
+        for (field, _) in transaction.words(calls) {
+            let wants_address = match field.leaf(calls.function(transaction.call)) {
+                _ if !matches!(field, Field::Argument { .. }) => continue,
+                Some(Type::Address) => true,
+                Some(Type::Uint(_) | Type::FixedBytes(_)) => false,
+                _ => continue,
+            };
+            if let Some(position) = keys.iter().position(|(is_address, _)| *is_address == wants_address) {
+                self.generator.set_word(transaction, &field, keys.remove(position).1);
+            }
+        }
     }
 
     fn example_of(&mut self, call: CallId) -> Option<Transaction> {

@@ -159,10 +159,11 @@ impl Drop for Checkout<'_> {
     }
 }
 
-/// The rule that the message of a change names.
+/// The rule that the message of a change names, as the log has it.
 fn rule_in(message: &str) -> Option<String> {
-    let (_, rest) = message.split_once(" breaks ")?;
-    Some(rest.rsplit_once(", which held at ")?.0.to_owned())
+    let (function, rest) = message.split_once(" breaks ")?;
+    let (rule, _) = rest.rsplit_once(", which held at ")?;
+    Some(if rule.starts_with("the rule that it ") { format!("{function} keeps {rule}") } else { rule.to_owned() })
 }
 
 fn copy_folder(from: &Path, to: &Path) -> Result<()> {

@@ -60,14 +60,10 @@ impl Differ {
         Self { session, search: Search::Behaviour(Box::new(search)), cursor: 0, wanted }
     }
 
-    /// Checks the learned rules; `None` if the diff has none for the session's contract. The examples of the last comparison and
-    /// of this one are tried first.
+    /// Checks the learned rules; `None` if the diff has none for the session's contract.
     pub(crate) fn of_rules(session: Arc<Session>, diff: Arc<Diff>, wanted: Weak<()>) -> Option<Self> {
         let harness = &session.harness;
-        let examples = diff.examples().into_iter().filter(|example| example.harness.key() == harness.key());
-        let examples = examples
-            .map(|example| Adaptation::between(&example.harness.calls, &harness.calls).sequence(&example.sequence));
-        let seeds = examples.chain(session.shared.reach().at(&diff.lines())).collect();
+        let seeds = session.shared.reach().at(&diff.lines()).into_iter().collect();
         let search = RuleSearch::new(diff, harness.clone(), session.seed, seeds)?;
         Some(Self { session, search: Search::Rules(Box::new(search)), cursor: 0, wanted })
     }

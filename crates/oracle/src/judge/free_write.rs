@@ -150,6 +150,12 @@ impl FreeWrite {
         Some(Self { kind: WriteKind::Erasure, variable: erased(&run)?, scenario, run })
     }
 
+    /// Whether the call also makes the write right after the setup.
+    pub(super) fn needs_no_help(&self, lab: &mut Lab<'_>) -> bool {
+        let run = alone(lab, self.call().clone()).map(|(_, run)| run);
+        run.is_some_and(|run| direction(&run, self.variable).is_ne() && !lab.moves_assets(run.last()))
+    }
+
     pub(super) fn call(&self) -> &Transaction {
         &self.run.last().transaction
     }

@@ -88,10 +88,10 @@ fn protection(lab: &mut Lab<'_>, write: &FreeWrite) -> Option<Reason> {
     let access = AccessTable::of_functions(lab, state, &write.scenario.calls);
     match &write.kind {
         WriteKind::Mint(mint) => any_role(lab, mint, &access),
-        WriteKind::Choice => restricted_setter(lab, write, &access).or_else(|| {
-            ignores_sender(lab, &write.run).then_some(())?;
-            record_owner(lab, write).or_else(|| role_grant(lab, write, &access))
-        }),
+        WriteKind::Choice if ignores_sender(lab, &write.run) => restricted_setter(lab, write, &access)
+            .or_else(|| record_owner(lab, write))
+            .or_else(|| role_grant(lab, write, &access)),
+        WriteKind::Choice => restricted_setter(lab, write, &access).filter(|_| write.needs_no_help(lab)),
         WriteKind::Shift => restricted_shifts(lab, write, &access),
         WriteKind::Switch => restricted_opposite(lab, write, &access),
         WriteKind::Erasure => erased_role(lab, write, &access),

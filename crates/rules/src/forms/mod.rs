@@ -2,15 +2,19 @@
 
 mod closed;
 mod comparison;
+mod lock;
 mod locked;
 mod never_falls;
+mod paired;
 mod zero_together;
 
 pub(crate) use self::{
     closed::{Closed, Role},
     comparison::{Comparison, Operator},
-    locked::{Lock, Locked},
+    lock::Lock,
+    locked::Locked,
     never_falls::NeverFalls,
+    paired::{Paired, Scope},
     zero_together::ZeroTogether,
 };
 
