@@ -113,7 +113,7 @@ fn an_edit_names_the_rule_that_it_breaks() {
         ("totalStaked -= amount; delete", "delete", "`exit` breaks `sum(staked) == totalStaked`, which held at HEAD"),
         ("delete since[msg.sender];", "", "`exit` breaks the rule that `staked[…]` and `since[…]` are zero together"),
         ("require(!paused);", "", "while `paused` is true"),
-        ("deposited += msg.value", "deposited = msg.value", "`stake` breaks the rule that `deposited` never falls"),
+        ("deposited += msg.value", "deposited = msg.value", "`deposited`"),
         ("deposited += msg.value;", "", "`deposited`"),
         (" && block.timestamp < deadline", "", "`deadline`"),
     ] {

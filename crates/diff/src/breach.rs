@@ -142,16 +142,22 @@ impl Replayer<'_> {
         if rule.is_about_access() {
             reader.watch_stand_ins();
         }
-        let mut edits = Vec::new();
+        let (mut edits, mut ends_in_edit) = (Vec::new(), false);
         let replayed = reader.replay(&harness.world.genesis, sequence, |executor, _| {
             let touched = builds.touched(&executor.observation().blocks, &mut Reached::default());
-            if !touched.is_empty() {
+            ends_in_edit = !touched.is_empty();
+            if ends_in_edit {
                 edits = touched;
             }
         });
         self.charge(&reader);
         let (mut calls, state) = replayed?;
         let last = calls.pop().flatten().filter(|last| rule.is_broken_by(last))?;
+        // Unedited code is not to blame for a state in which a rule was already broken.
+        let breaks_any = |call: &ObservedCall| rules.rules.iter().any(|[_, rule]| rule.is_broken_by(call));
+        if !ends_in_edit && calls.iter().flatten().any(breaks_any) {
+            return None;
+        }
         let values = rule.describe(&reader, &last);
         Some(Broken { edits, values, assertions: assertions(rule, &mut reader, &last, &state, harness) })
     }

@@ -20,6 +20,7 @@ pub struct ObservedCall {
     pub(crate) after: Arc<Values>,
     /// The terms whose values or entries it changed.
     pub(crate) changed: BTreeSet<TermId>,
+    /// Sorted by term.
     pub(crate) writes: Vec<Write>,
     /// The changes of the slots that no variable names.
     pub(crate) unnamed: Vec<Amount>,
@@ -70,7 +71,8 @@ pub(crate) enum Action {
 
 impl ObservedCall {
     pub(crate) fn writes_of(&self, term: TermId) -> impl Iterator<Item = &Write> {
-        self.writes.iter().filter(move |write| write.cell.term == term)
+        let first = self.writes.partition_point(|write| write.cell.term < term);
+        self.writes[first..].iter().take_while(move |write| write.cell.term == term)
     }
 
     /// Whether the contract has received an asset.

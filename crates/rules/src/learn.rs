@@ -28,6 +28,8 @@ const GAS: u64 = 900_000_000;
 const TURN_GAS: u64 = 20_000_000;
 /// The most comparisons that are proposed.
 const MAX_COMPARISONS: usize = 20_000;
+/// The most changed terms of all calls from which they are proposed. Beyond that, the calls are sampled.
+const MAX_PROPOSING: usize = 20_000;
 
 /// A copy of a session's corpus, for analyses that run beside the campaign.
 pub struct Explored {
@@ -135,7 +137,8 @@ impl Log {
 
     pub(crate) fn proposed_comparisons(&self, terms: &Terms) -> BTreeSet<Comparison> {
         let mut proposals = BTreeSet::new();
-        for call in &self.calls {
+        let stride = self.calls.iter().map(|call| call.changed.len()).sum::<usize>() / MAX_PROPOSING + 1;
+        for call in self.calls.iter().step_by(stride) {
             proposals.extend(Comparison::of_equal_pairs(terms, &call.after));
             proposals.extend(Comparison::of_totals(terms, call));
             if proposals.len() >= MAX_COMPARISONS {

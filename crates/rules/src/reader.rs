@@ -161,6 +161,7 @@ impl<'a> Reader<'a> {
                 });
             }
         }
+        observed.writes.sort_by_key(|write| write.cell.term);
 
         let mut values = Values::clone(old_values);
         for write in observed.writes.iter().filter(|write| self.terms.get(write.cell.term).sort() == Sort::Number) {

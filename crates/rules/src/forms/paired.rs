@@ -9,6 +9,9 @@ use bellwether_oracle::experiment::Amount;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// The most changed terms of a call that are paired. Heuristic.
+const MAX_CHANGED: usize = 32;
+
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Paired {
     pub(crate) scope: Scope,
@@ -31,16 +34,26 @@ struct Common<'a> {
     calls: Vec<&'a ObservedCall>,
 }
 
+impl Common<'_> {
+    fn first(call: &ObservedCall) -> Self {
+        let updated = call.writes.iter().filter(|_| call.changed.len() <= MAX_CHANGED);
+        Self { terms: updated.map(|write| write.cell.term).collect(), calls: Vec::new() }
+    }
+}
+
 impl Paired {
     /// The rules that all these calls keep, each with the calls that put it to the test.
     pub(crate) fn kept_by<'a>(terms: &Terms, calls: &'a [ObservedCall]) -> Vec<(Self, Vec<&'a ObservedCall>)> {
         let mut by_cause = BTreeMap::<(Option<&str>, Effect), Common<'a>>::new();
         for call in calls {
-            for cause in call.effects.iter().filter(|effect| is_cause(**effect, terms, call)) {
+            // A copy of the clock changes in any call.
+            let clocks =
+                BTreeSet::from_iter(call.writes.iter().filter(|write| write.is_clock).map(|write| write.cell.term));
+            for cause in
+                call.effects.iter().filter(|effect| is_cause(**effect, terms) && !clocks.contains(&effect.term))
+            {
                 for function in [None, Some(call.function.as_str())] {
-                    let updated = || call.writes.iter().map(|write| write.cell.term).collect();
-                    let common = by_cause.entry((function, *cause));
-                    let common = common.or_insert_with(|| Common { terms: updated(), calls: Vec::new() });
+                    let common = by_cause.entry((function, *cause)).or_insert_with(|| Common::first(call));
                     common.terms.retain(|term| call.changed.contains(term));
                     common.calls.push(call);
                 }
@@ -93,10 +106,9 @@ impl Paired {
     }
 }
 
-/// The sender's actions repeat others, and a copy of the clock changes in any call.
-fn is_cause(effect: Effect, terms: &Terms, call: &ObservedCall) -> bool {
+/// The sender's actions repeat others.
+fn is_cause(effect: Effect, terms: &Terms) -> bool {
     match effect.action {
-        _ if call.writes_of(effect.term).any(|write| write.is_clock) => false,
         Action::Sets | Action::Raises | Action::Lowers | Action::PaysOut => true,
         Action::Changes => terms.get(effect.term).sort() != Sort::Number,
         Action::CreditsSender | Action::PaysSender => false,
