@@ -123,6 +123,18 @@ fn an_edit_names_the_rule_that_it_breaks() {
 }
 
 #[test]
+fn a_function_keeps_its_updates_and_may_gain_effects() {
+    let base = Base::of(
+        "pragma solidity ^0.8.20; contract Ticker { uint price; uint rounds; uint tips;
+            function tick(uint64 to) external { require(to > price); price = to; rounds++; }
+            function tip(uint64 amount) external { tips += amount; } }",
+    );
+    assert_eq!(base.messages(&[("rounds++;", "")]), ["`tick` no longer updates `rounds`, as it did at HEAD"]);
+    let free_tick = ("require(to > price);", "if (to <= price) { rounds++; return; }");
+    assert_eq!(base.messages(&[free_tick]), [""; 0]);
+}
+
+#[test]
 fn a_new_function_is_bound_by_the_rules() {
     for (function, expected) in [
         ("function top() external payable { staked[msg.sender] += msg.value; }", "`top` breaks `sum(staked) =="),

@@ -51,10 +51,11 @@ enum OnBaseline {
         /// `None` if the last call reverts.
         values: Option<Vec<String>>,
         /// The update that the last call makes only here.
-        update: Option<Law>,
+        update: Option<Box<Law>>,
     },
     Broken,
-    NotDeployed,
+    /// It does not deploy, or its last call does not make the update that the rule asks of one function.
+    NotComparable,
 }
 
 impl Breach {
@@ -89,7 +90,7 @@ impl Replayer<'_> {
                 self.rules.refute(breach.rule);
                 return None;
             }
-            OnBaseline::NotDeployed => return None,
+            OnBaseline::NotComparable => return None,
         };
         let Self { builds, harness, rules, .. } = *self;
         let (rule, terms) = (&rules.rules[breach.rule][1], &rules.terms[1]);
@@ -98,7 +99,7 @@ impl Replayer<'_> {
         if rule.forbids_call() && (is_new || old_values.is_none()) {
             assertions[0] = vec![Assertion::Ends(false, None)];
         } else if let Some(update) = update {
-            assertions[0] = vec![Assertion::Ends(true, None), Assertion::Holds(update)];
+            assertions[0] = vec![Assertion::Ends(true, None), Assertion::Holds(*update)];
         }
         let before = match old_values {
             _ if is_new => vec!["no such function".to_owned()],
@@ -113,11 +114,15 @@ impl Replayer<'_> {
         let edit = builds.edits[group.edit].clone();
         let ignored = ignored_at(&edit.source, edit.changed, BEHAVIOUR);
         let text = rule.text(terms);
+        let message = match rule.own_update(terms) {
+            Some(variable) => format!("`{function}` no longer updates `{variable}`, as it did at {}", rules.base),
+            None => format!("`{function}` breaks {text}, which held at {}", rules.base),
+        };
         let change = Change {
             id: format!("{}:{}:{function}:{}", edit.source.name, edit.name(), group.kind.name()),
             kind: group.kind,
             level: if ignored.is_none() { Level::Warning } else { Level::Hint },
-            message: format!("`{function}` breaks {text}, which held at {}", rules.base),
+            message,
             contract: harness.calls.instance(instance).contract.clone(),
             story: summarise(harness, sequence),
             harness: harness.clone(),
@@ -171,13 +176,17 @@ impl Replayer<'_> {
         let replayed =
             reader.replay(&genesis, sequence, |_, outcome| has_succeeded = outcome.status == Status::Success);
         self.charge(&reader);
-        let Some((mut calls, _)) = replayed else { return OnBaseline::NotDeployed };
+        let Some((mut calls, _)) = replayed else { return OnBaseline::NotComparable };
         if calls.iter().flatten().any(|call| rule.is_broken_by(call)) {
             return OnBaseline::Broken;
         }
         let last = calls.pop().flatten();
+        // The effects of one function often coincide by chance, so only an update that these very calls have lost counts.
+        if rule.own_update(&rules.terms[0]).is_some() && !last.as_ref().is_some_and(|last| rule.is_kept_by(last)) {
+            return OnBaseline::NotComparable;
+        }
         let values = last.as_ref().map(|last| rule.describe(&reader, last));
-        let update = last.and_then(|last| rule.law_of_update(&reader, &last, &rules.terms[1]));
+        let update = last.and_then(|last| rule.law_of_update(&reader, &last, &rules.terms[1])).map(Box::new);
         OnBaseline::Kept { values: has_succeeded.then(|| values.unwrap_or_default()), update }
     }
 

@@ -3,7 +3,8 @@
 
 use crate::{
     call::ObservedCall,
-    forms::{Closed, Comparison, Lock, Locked, MIN_CHECKS, NeverFalls, Operator, Paired, Verdict, ZeroTogether},
+    forms::{Closed, Comparison, Locked, MIN_CHECKS, NeverFalls, Operator, Paired, Verdict, ZeroTogether},
+    lock::Lock,
     lowered::Lowered,
     reader::Reader,
     rule::{Form, Rule},

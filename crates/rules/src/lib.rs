@@ -7,14 +7,18 @@
 
 mod call;
 mod cells;
+mod effect;
 mod exceptions;
 mod forms;
 mod learn;
+mod lock;
 mod lowered;
 mod reader;
+mod role;
 mod rule;
 mod rule_set;
 mod state;
+mod storage;
 mod stranger;
 mod suggest;
 mod terms;

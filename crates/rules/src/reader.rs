@@ -1,9 +1,12 @@
 //! A [`Reader`] runs calls in one world, and turns them into [`ObservedCall`]s of its main instance.
 
 use crate::{
-    call::{Action, Effect, ObservedCall, Write},
-    cells::{Cell, Cells},
-    forms::{Lock, Role},
+    call::ObservedCall,
+    cells::Cells,
+    effect::{Action, Effect, Write},
+    lock::Lock,
+    role::Role,
+    storage::Storage,
     terms::{Origin, Sort, Terms},
     values::{Values, amount},
 };
@@ -229,8 +232,8 @@ impl<'a> Reader<'a> {
             return;
         }
         observed.is_by_stranger = call.sender == STRANGER && call.value.is_zero() && !self.has_asked_stand_in(before);
-        observed.roles = Role::of_sender(self, before, sender, observed);
-        observed.locks = Lock::closed(self, before, call, &observed.writes);
+        observed.roles = Role::of_sender(&self.storage(before), sender, observed.before.as_deref());
+        observed.locks = Lock::closed(&self.storage(before), call, &observed.writes);
     }
 
     /// Whether the last call reached a stand-in, or called a function of an account without code.
@@ -241,13 +244,10 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// The known cells that the last call read, in order.
-    pub(crate) fn read_cells(&self) -> impl Iterator<Item = &Cell> {
-        self.read_slots().flat_map(|slot| self.cells.in_slot(slot))
-    }
-
-    pub(crate) fn read_slots(&self) -> impl DoubleEndedIterator<Item = U256> {
-        self.executor.observation().reads.iter().filter(|read| read.address == self.account).map(|read| read.slot)
+    /// The storage that the last call has met.
+    pub(crate) fn storage<'b>(&'b self, before: &'b Snapshot) -> Storage<'b> {
+        let observation = self.executor.observation();
+        Storage { terms: self.terms, cells: self.cells, account: self.account, before, observation }
     }
 
     /// Sets the terms that are not stored. Returns the named tokens.

@@ -1,9 +1,10 @@
 //! A [`Rule`] is something that every function of a contract keeps.
 
 use crate::{
-    call::{Action, ObservedCall},
+    call::ObservedCall,
     cells::Cell,
-    forms::{Closed, Comparison, Locked, NeverFalls, Operator, Paired, Verdict, ZeroTogether},
+    effect::Action,
+    forms::{Closed, Comparison, Locked, NeverFalls, Operator, Paired, Scope, Verdict, ZeroTogether},
     reader::Reader,
     terms::{Origin, Sort, TermId, Terms},
 };
@@ -44,6 +45,19 @@ impl Rule {
 
     pub fn is_broken_by(&self, call: &ObservedCall) -> bool {
         self.judge(call) == Verdict::Broken
+    }
+
+    /// Whether a call has put it to the test, and kept it.
+    pub fn is_kept_by(&self, call: &ObservedCall) -> bool {
+        self.judge(call) == Verdict::Kept
+    }
+
+    /// The variable that it obliges one function to update; `None` if it binds the whole contract.
+    pub fn own_update(&self, terms: &Terms) -> Option<String> {
+        match &self.0 {
+            Form::Paired(Paired { scope: Scope::Function(_), term, .. }) => Some(terms.entry_text(*term)),
+            _ => None,
+        }
     }
 
     /// Whether it says who may do something.

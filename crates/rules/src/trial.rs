@@ -4,9 +4,10 @@
 //! It does not know the rules. An [`Observer`] learns them from its calls, or checks them.
 
 use crate::{
-    call::{Effect, ObservedCall},
+    call::ObservedCall,
     cells::Cells,
-    forms::Lock,
+    effect::Effect,
+    lock::Lock,
     reader::{Executed, Reader, name_writes},
     state::State,
     stranger::copies_by_stranger,
@@ -328,7 +329,7 @@ impl Turn<'_> {
     fn execute(&mut self, before: &State, transaction: &Transaction) -> Executed {
         let executed = self.reader.execute(&before.snapshot, &before.values, transaction);
         if executed.outcome.status == Status::Revert && transaction.is_plain() {
-            let locks = Lock::blocking(&self.reader, &before.snapshot, &executed.call);
+            let locks = Lock::blocking(&self.reader.storage(&before.snapshot), &executed.call);
             if !locks.is_empty() {
                 self.observer.observe_revert(self.reader.function_name(transaction), locks);
             }

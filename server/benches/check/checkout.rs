@@ -24,7 +24,8 @@ pub(crate) struct Verdict {
     pub(crate) seconds: f64,
     /// The time after the working tree was compiled.
     pub(crate) search_seconds: f64,
-    /// The learned rules that it reports, in words.
+    pub(crate) has_broken_rule: bool,
+    /// The rules on a whole contract that it reports, in words.
     pub(crate) broken_rules: Vec<String>,
 }
 
@@ -120,7 +121,7 @@ impl<'a> Checkout<'a> {
         }
         list("broken_files").take(3).for_each(|file| eprintln!("    {file} does not compile"));
         let broken_rules = broken.iter().filter_map(|change| rule_in(change["message"].as_str()?)).collect();
-        Ok(Verdict { has_passed, seconds, search_seconds, broken_rules })
+        Ok(Verdict { has_passed, seconds, search_seconds, has_broken_rule: !broken.is_empty(), broken_rules })
     }
 
     /// The seconds of `forge test`; `None` without forge.
@@ -159,11 +160,10 @@ impl Drop for Checkout<'_> {
     }
 }
 
-/// The rule that the message of a change names, as the log has it.
+/// The rule that the message of a change names.
 fn rule_in(message: &str) -> Option<String> {
-    let (function, rest) = message.split_once(" breaks ")?;
-    let (rule, _) = rest.rsplit_once(", which held at ")?;
-    Some(if rule.starts_with("the rule that it ") { format!("{function} keeps {rule}") } else { rule.to_owned() })
+    let (_, rest) = message.split_once(" breaks ")?;
+    Some(rest.rsplit_once(", which held at ")?.0.to_owned())
 }
 
 fn copy_folder(from: &Path, to: &Path) -> Result<()> {

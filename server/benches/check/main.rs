@@ -151,7 +151,7 @@ fn print_row(project: &str, part: Part, verdicts: &[Verdict]) {
         median(passed.iter().map(|verdict| verdict.seconds)),
         median(passed.iter().map(|verdict| verdict.search_seconds)),
     ];
-    let by_rule = failed.iter().filter(|verdict| !verdict.broken_rules.is_empty()).count();
+    let by_rule = failed.iter().filter(|verdict| verdict.has_broken_rule).count();
     println!("| {project} | {part:?} | {} | {} | {by_rule} | {} |", verdicts.len(), failed.len(), times.join(" | "));
 }
 

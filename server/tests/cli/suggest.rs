@@ -132,17 +132,19 @@ fn shares_are_not_compared_with_assets_and_a_total_that_can_fall_is_not_monotoni
 
 #[test]
 fn the_annotation_in_a_hint_is_valid_as_written() {
-    let fuzzed = |source: &str| {
+    let fuzzed = |source: &str, options: &[&str]| {
         let entry = format!("corpus/1/Pool-5f7df261e988/corpus/{:032}.json", 0);
         let project = Project::files(&[("Pool.sol", source), (&entry, include_str!("leaking_pool.json"))]);
         let mut command = crate::support::executable();
-        command.args(["fuzz", "--workers=1", "--seed=1", "--executions=10", "--corpus=corpus"]);
+        command.args(["fuzz", "--workers=1", "--seed=1", "--executions=10", "--corpus=corpus"]).args(options);
         String::from_utf8(command.current_dir(project.root()).output().unwrap().stdout).unwrap()
     };
     let leaking = POOL.replace("transfer(msg.sender, n)", "transfer(msg.sender, n + n / 8)");
-    let text = fuzzed(&leaking);
+    let folded = fuzzed(&leaking, &[]);
+    assert!(folded.contains("information: 1 hint about a rule") && !folded.contains("#invariant"), "{folded}");
+    let text = fuzzed(&leaking, &["-v"]);
     let comment = text.split('`').find(|it| it.starts_with("/// #invariant _coin.")).expect(&text);
-    let text = fuzzed(&leaking.replace("contract Pool", &format!("{comment}\ncontract Pool")));
+    let text = fuzzed(&leaking.replace("contract Pool", &format!("{comment}\ncontract Pool")), &[]);
     assert!(text.contains("invariant can be broken") && !text.contains("invalid"), "{text}");
 }
 

@@ -47,6 +47,7 @@ fn a_broken_rule_is_a_warning_at_the_edit_and_can_be_kept_as_an_annotation() {
     let action = |title: &str| actions.as_array().unwrap().iter().find(|action| action["title"] == title).unwrap();
     client.request("workspace/executeCommand", action("Write a test for the rule")["command"].clone());
     assert!(client.edit().to_string().contains("test_take_keepsRule"));
+    client.document();
     project.apply(&action("Keep the rule as an annotation")["edit"]);
     assert!(fs::read_to_string(&file).unwrap().contains("#invariant sum(held) == total;\ncontract Bank"));
     client.shut_down_while_fuzzing();

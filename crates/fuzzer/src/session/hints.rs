@@ -8,19 +8,11 @@ use bellwether_world::{
     harness::HarnessKind,
     input::{CallId, InstanceId, Transaction},
 };
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 /// The first calls that are sampled for each function, and as many again on new paths. As many later ones follow at this
 /// distance, when more accounts have a balance. Heuristic.
 const MAX_SAMPLES: u32 = 32;
-
-#[derive(Debug, Default)]
-pub(crate) struct Samples {
-    /// The calls so far, by function and by whether the path was new.
-    counts: BTreeMap<(CallId, bool), u32>,
-    /// `None` before the first sample.
-    exceptions: Option<Arc<Exceptions>>,
-}
 
 impl Session {
     /// Samples a call that changed storage, unless its function has enough samples.

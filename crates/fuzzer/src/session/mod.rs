@@ -21,6 +21,7 @@ mod reach_index;
 pub(super) mod recording;
 pub(super) mod rejections;
 pub mod remarks;
+mod samples;
 pub(super) mod seeds;
 pub mod sessions;
 mod shared;

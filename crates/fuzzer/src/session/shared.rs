@@ -3,8 +3,8 @@
 //! all builds share it.
 
 use super::{
-    call_records::CallRecords, hints::Samples, kept_states::KeptStates, reach_index::ReachIndex,
-    rejections::Rejections, successes::Successes, tallies::Tallies, visits::Visits,
+    call_records::CallRecords, kept_states::KeptStates, reach_index::ReachIndex, rejections::Rejections,
+    samples::Samples, successes::Successes, tallies::Tallies, visits::Visits,
 };
 use alloy_primitives::map::HashSet;
 use bellwether_evm::{

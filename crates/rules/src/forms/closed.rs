@@ -1,15 +1,13 @@
 //! [`Closed`]: a stranger, alone and for free, cannot have some effect on a variable or an asset. The rule belongs to the
 //! variable, so it also binds functions that are added later.
 
-use super::Verdict;
+use super::verdict::Verdict;
 use crate::{
-    call::{Action, Effect, ObservedCall},
-    reader::Reader,
-    terms::{Origin, Sort, TermId, Terms},
-    values::amount,
+    call::ObservedCall,
+    effect::{Action, Effect},
+    role::Role,
+    terms::{TermId, Terms},
 };
-use alloy_primitives::U256;
-use bellwether_evm::evm::Snapshot;
 use bellwether_oracle::experiment::Access;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,57 +22,6 @@ pub(crate) struct Closed {
     pub(crate) effect: Effect,
     /// The role that every sender had, if the contract keeps it.
     pub(crate) role: Option<Role>,
-}
-
-/// An address that is the sender's, or a mapping of flags in which the sender's is set.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct Role(pub(crate) TermId);
-
-impl Role {
-    /// The roles of the sender of the reader's last call.
-    pub(crate) fn of_sender(
-        reader: &Reader<'_>,
-        before: &Snapshot,
-        sender: U256,
-        call: &ObservedCall,
-    ) -> BTreeSet<Self> {
-        let mut roles = BTreeSet::new();
-        for cell in reader.read_cells() {
-            let value = cell.read(before.slot(reader.account, cell.slot));
-            let is_role = match reader.terms.get(cell.term).sort() {
-                Sort::Account => value == sender,
-                Sort::Flag => !value.is_zero() && cell.keys.contains(&sender),
-                _ => false,
-            };
-            roles.extend(is_role.then_some(Self(cell.term)));
-        }
-        // An immutable is not read from storage.
-        for (term, value) in call.before.iter().flat_map(|values| values.nonzero()) {
-            let getter = reader.terms.get(term);
-            if getter.sort() == Sort::Account && matches!(getter.origin, Origin::View(_)) && value == amount(sender) {
-                roles.insert(Self(term));
-            }
-        }
-        roles
-    }
-
-    fn holders(self, terms: &Terms) -> String {
-        let entry = terms.entry_text(self.0);
-        match terms.get(self.0).sort() {
-            Sort::Flag => format!("accounts in `{}`", entry.trim_end_matches("[…]")),
-            _ => format!("`{}`", entry.trim_start_matches("this.")),
-        }
-    }
-
-    fn condition(self, terms: &Terms) -> Option<String> {
-        let term = terms.get(self.0);
-        let name = &term.key.name;
-        match (term.sort(), term.key.keys.len()) {
-            (Sort::Account, 0) => Some(format!("msg.sender == old({name})")),
-            (Sort::Flag, 1) => Some(format!("old({})", name.replace("[]", "[msg.sender]"))),
-            _ => None,
-        }
-    }
 }
 
 impl Closed {

@@ -1,6 +1,6 @@
 //! A [`Comparison`] relates numbers in every state: a sum equals its total, or an asset covers what is owed.
 
-use super::{MIN_WITNESSES, Verdict};
+use super::verdict::{MIN_WITNESSES, Verdict};
 use crate::{
     call::ObservedCall,
     terms::{Sort, TermId, Terms},

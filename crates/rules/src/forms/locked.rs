@@ -1,8 +1,10 @@
 //! [`Locked`]: no call has some effect while a [`Lock`] is closed.
 
-use super::{Lock, Verdict};
+use super::verdict::Verdict;
 use crate::{
-    call::{Action, Effect, ObservedCall},
+    call::ObservedCall,
+    effect::{Action, Effect},
+    lock::Lock,
     terms::Terms,
 };
 use serde::{Deserialize, Serialize};

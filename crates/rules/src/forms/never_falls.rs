@@ -1,8 +1,9 @@
 //! [`NeverFalls`]: a number, or each entry of a mapping, only grows until it is cleared.
 
-use super::{MIN_WITNESSES, Verdict};
+use super::verdict::{MIN_WITNESSES, Verdict};
 use crate::{
-    call::{ObservedCall, Write},
+    call::ObservedCall,
+    effect::Write,
     terms::{Sort, TermId, Terms},
 };
 use serde::{Deserialize, Serialize};

@@ -1,8 +1,9 @@
 //! [`Paired`]: one effect comes with the update of another variable, as a payout comes with its debit.
 
-use super::{MIN_CHECKS, MIN_WITNESSES, Verdict};
+use super::verdict::{MIN_CHECKS, MIN_WITNESSES, Verdict};
 use crate::{
-    call::{Action, Effect, ObservedCall},
+    call::ObservedCall,
+    effect::{Action, Effect},
     terms::{Sort, TermId, Terms},
 };
 use bellwether_oracle::experiment::Amount;

@@ -1,8 +1,9 @@
 //! [`ZeroTogether`]: two variables, or two entries under the same keys, are set in one call and cleared in one call.
 
-use super::Verdict;
+use super::verdict::Verdict;
 use crate::{
-    call::{ObservedCall, Write},
+    call::ObservedCall,
+    effect::Write,
     terms::{Sort, TermId, Terms},
 };
 use serde::{Deserialize, Serialize};

@@ -2,7 +2,7 @@
 
 use super::prices::Price;
 use crate::{
-    call::Action,
+    effect::Action,
     forms::{Comparison, MIN_CHECKS, Operator},
     learn::{Learned, Log},
     rule::Form,

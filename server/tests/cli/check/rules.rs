@@ -38,7 +38,7 @@ fn a_broken_rule_fails_it_until_one_command_accepts_the_change() {
 #[test]
 fn a_rule_that_the_base_breaks_is_not_held_against_an_edit() {
     let repository = Repository::of(&[("src/Bank.sol", &BANK.replace(DEBIT, ""))]);
-    repository.edit("src/Bank.sol", "total += msg.value;", "total += msg.value / 2;");
+    repository.edit("src/Bank.sol", "held[msg.sender] -= amount;", "held[msg.sender] -= amount; require(amount != 3);");
     assert_says(check(&repository, ""), 0, &["check passed", "changed: "]);
 }
 

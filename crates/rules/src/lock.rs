@@ -1,15 +1,15 @@
 //! A [`Lock`] is a variable in a state that blocks calls, such as a pause, an account's waiting period or a deadline.
 
 use crate::{
-    call::Write,
     cells::Cell,
-    reader::Reader,
+    effect::Write,
+    storage::Storage,
     terms::{Sort, TermId, Terms},
 };
 use alloy_primitives::U256;
-use bellwether_evm::evm::{Call, Moment, Snapshot};
+use bellwether_evm::evm::{Call, Moment};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::{cmp::Ordering, collections::BTreeSet};
 
 // These limits are heuristics.
 /// The last reads of a reverted call that its failed check may have used.
@@ -75,8 +75,8 @@ impl Clock {
 
 impl Lock {
     /// The locks that were closed before a call with these writes.
-    pub(crate) fn closed(reader: &Reader<'_>, before: &Snapshot, call: &Call, writes: &[Write]) -> BTreeSet<Self> {
-        let terms = reader.terms;
+    pub(crate) fn closed(storage: &Storage<'_>, call: &Call, writes: &[Write]) -> BTreeSet<Self> {
+        let terms = storage.terms;
         let sender: [U256; 1] = [call.sender.into_word().into()];
         let written = writes.iter().map(|write| (&terms.get(write.cell.term).key.keys[..], &write.cell.keys[..]));
         let written = BTreeSet::from_iter(written.filter(|(_, keys)| !keys.is_empty()));
@@ -94,8 +94,8 @@ impl Lock {
             let fitting = written.iter().filter(|(types, _)| !key_types.is_empty() && types.starts_with(key_types));
             entries.extend(fitting.take(MAX_KEYS).map(|(_, keys)| (Entry::Written, &keys[..key_types.len()])));
             for (entry, keys) in entries {
-                let cell = reader.cells.entry(id, keys);
-                let value = cell.map_or(U256::ZERO, |cell| cell.read(before.slot(reader.account, cell.slot)));
+                let cell = storage.cells.entry(id, keys);
+                let value = cell.map_or(U256::ZERO, |cell| storage.value(cell));
                 let states = states(term.sort(), value, call.moment, &Clock::ALL);
                 locks.extend(states.into_iter().map(|state| Self { term: id, entry, state }));
             }
@@ -103,17 +103,17 @@ impl Lock {
         locks
     }
 
-    /// The locks that may have made the reader's last call revert.
-    pub(crate) fn blocking(reader: &Reader<'_>, before: &Snapshot, call: &Call) -> Vec<Self> {
-        let observation = reader.executor.observation();
+    /// The locks that may have made a call revert.
+    pub(crate) fn blocking(storage: &Storage<'_>, call: &Call) -> Vec<Self> {
+        let observation = storage.observation;
         let last_branches = observation.branches.iter().rev().filter(|branch| branch.in_source).take(DECIDING_BRANCHES);
         let operands = Vec::from_iter(last_branches.flat_map(|branch| [branch.left, branch.right]));
         let clocks = Vec::from_iter(Clock::ALL.into_iter().filter(|clock| operands.contains(&clock.read(call.moment))));
 
         let mut locks = Vec::new();
-        for (from_end, slot) in reader.read_slots().rev().take(DECIDING_READS).enumerate() {
-            for cell in Cell::all_in(reader.terms, slot, &observation.preimages) {
-                let (sort, value) = (reader.terms.get(cell.term).sort(), cell.read(before.slot(reader.account, slot)));
+        for (from_end, slot) in storage.read_slots().rev().take(DECIDING_READS).enumerate() {
+            for cell in Cell::all_in(storage.terms, slot, &observation.preimages) {
+                let (sort, value) = (storage.terms.get(cell.term).sort(), storage.value(&cell));
                 let is_senders = cell.keys.contains(&call.sender.into_word().into());
                 // A flag that the sender lacks is a role.
                 if sort != Sort::Number && (from_end > 0 || is_senders && value.is_zero()) {
@@ -143,7 +143,7 @@ impl Lock {
     }
 
     /// Whether both are the same variable in the same state, but for a boundary.
-    pub(super) fn overlaps(self, other: Self) -> bool {
+    pub(crate) fn overlaps(self, other: Self) -> bool {
         let weakest = |lock: Self| match lock.state {
             LockState::NotPast(clock) => LockState::Future(clock),
             LockState::Reached(clock) => LockState::Past(clock),
@@ -159,7 +159,7 @@ impl Lock {
         }
     }
 
-    pub(super) fn text(self, terms: &Terms) -> String {
+    pub(crate) fn text(self, terms: &Terms) -> String {
         let variable = self.variable(terms);
         match (self.state, terms.get(self.term).sort()) {
             (LockState::Is(value), Sort::Flag) => format!("while `{variable}` is {}", value != 0),
@@ -172,7 +172,7 @@ impl Lock {
     }
 
     /// The condition under which it was open before a call.
-    pub(super) fn open_condition(self, terms: &Terms) -> Option<String> {
+    pub(crate) fn open_condition(self, terms: &Terms) -> Option<String> {
         let variable = self.variable(terms);
         let unset = format!("old({variable}) == 0");
         Some(match (self.state, terms.get(self.term).sort()) {
@@ -191,9 +191,9 @@ impl Lock {
 /// The states that a value is in. A time of zero is not set.
 fn states(sort: Sort, value: U256, moment: Moment, clocks: &[Clock]) -> Vec<LockState> {
     let of_time = |clock: &Clock| match value.cmp(&clock.read(moment)) {
-        std::cmp::Ordering::Greater => [LockState::NotPast(*clock), LockState::Future(*clock)],
-        std::cmp::Ordering::Equal => [LockState::NotPast(*clock), LockState::Reached(*clock)],
-        std::cmp::Ordering::Less => [LockState::Reached(*clock), LockState::Past(*clock)],
+        Ordering::Greater => [LockState::NotPast(*clock), LockState::Future(*clock)],
+        Ordering::Equal => [LockState::NotPast(*clock), LockState::Reached(*clock)],
+        Ordering::Less => [LockState::Reached(*clock), LockState::Past(*clock)],
     };
     match sort {
         Sort::Flag | Sort::Enum => vec![LockState::Is(value.saturating_to())],
