@@ -116,7 +116,7 @@ fn find(arguments: &Arguments, setup: &RunSetup, seed: u64) -> Result<Suggestion
     for id in contracts {
         match survey.contracts.iter().find(|contract| contract.harness.contract == id) {
             Some(contract) => {
-                found.add(&contract.harness, &contract.explored(), seed, &|| interrupted.load(Ordering::SeqCst))
+                found.add(&contract.harness, &contract.explored(), seed, &|| interrupted.load(Ordering::SeqCst));
             }
             None => found
                 .notes

@@ -328,6 +328,12 @@ fn a_value_that_a_restricted_function_also_writes_may_be_open() {
             "function give(uint n) external { total += n; } function add(uint n) external { total += n; }",
             "alice: give(5)",
         ),
+        // It fills a new record.
+        (
+            "mapping(uint => uint) rates; uint next; function give(uint n) external { rates[next++] = n; }
+            function adjust(uint n) external { require(msg.sender == admin); rates[0] += n; }",
+            "alice: give(5)",
+        ),
         // It counts calls.
         ("function give(uint) external { total++; }", "alice: give(1)"),
         // It follows the clock.

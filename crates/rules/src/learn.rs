@@ -173,7 +173,14 @@ impl Log {
     }
 
     fn locked(&self, terms: &Terms) -> Vec<Learned<'_>> {
-        let proposals = self.proposals(|call| Locked::proposed_by(call, &self.reverted));
+        // A flag that only shares a slot with the deciding one does not stop the function.
+        let mut blocking = self.reverted.clone();
+        for call in &self.calls {
+            if let Some(locks) = blocking.get_mut(&call.function) {
+                locks.retain(|lock| !call.locks.contains(lock));
+            }
+        }
+        let proposals = self.proposals(|call| Locked::proposed_by(call, &blocking));
         let mut strongest = Vec::<Learned<'_>>::new();
         for next in self.survivors(proposals, Form::Locked, |_, _| true) {
             let is_implied = strongest.iter().any(|known| match (&known.rule.0, &next.rule.0) {

@@ -119,6 +119,7 @@ impl<'a> Checkout<'a> {
             let kind = finding.get("oracle").unwrap_or(&finding["kind"]);
             eprintln!("    {kind} {}:{}: {:.200}", finding["file"], finding["line"], finding["message"].to_string());
         }
+        list("always_reverts").take(3).for_each(|entry| eprintln!("    always reverts: {:.200}", entry.to_string()));
         list("broken_files").take(3).for_each(|file| eprintln!("    {file} does not compile"));
         let broken_rules = broken.iter().filter_map(|change| rule_in(change["message"].as_str()?)).collect();
         Ok(Verdict { has_passed, seconds, search_seconds, has_broken_rule: !broken.is_empty(), broken_rules })

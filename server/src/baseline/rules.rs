@@ -95,7 +95,7 @@ impl BaseRules {
             match learned {
                 Ok(rules) => campaign.check_rules(&self.before, &self.name, contract, &rules),
                 Err(why) => {
-                    notes.push(format!("no rules of {} were learned: {why}", self.before.contract(contract).name))
+                    notes.push(format!("no rules of {} were learned: {why}", self.before.contract(contract).name));
                 }
             }
         }

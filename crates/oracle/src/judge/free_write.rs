@@ -81,38 +81,13 @@ impl FreeWrite {
         Some(Self { kind: WriteKind::Choice, variable, scenario: scenario.clone(), run: run.clone() })
     }
 
-    /// Right after the setup, an outsider moves these variables by an amount of its choice, and can do so again.
+    /// The variables that the call moves by an amount of any account's choice, right after the setup.
     fn shifts(lab: &mut Lab<'_>, run: &Run) -> Vec<Self> {
-        let (table, call) = (&lab.harness.calls, &run.last().transaction);
-        let amounts = numbers(table, call);
-        let shifted = |run: &Run| {
-            let changes = run.last().before.changes(run.end()).into_iter();
-            let by_argument = changes.filter(|(.., old, new)| amounts.iter().any(|it| it.1 == old.abs_diff(*new)));
-            Vec::from_iter(by_argument.map(|(contract, slot, ..)| (contract, slot)))
-        };
-        let attempt = |lab: &mut Lab<'_>| {
-            let (_, first) = alone(lab, by_outsider(table, call))?;
-            let again = lab.after(&first, &first.last().transaction)?;
-            // A counter moves by one, whatever the argument is.
-            let differs = amounts.iter().any(|(field, word)| {
-                let other = with_word(table, &first.last().transaction, field, word.saturating_add(U256::ONE));
-                let other = other.and_then(|other| lab.after(&first, &other));
-                let shifted = shifted(&again);
-                other.is_some_and(|other| {
-                    let mut changes = again.end().changes(other.end()).into_iter();
-                    changes.any(|change| {
-                        shifted.contains(&(change.0, change.1)) && change.2.abs_diff(change.3) == U256::ONE
-                    })
-                })
-            });
-            let has_moved_again = shifted(&again).len() >= shifted(&first).len();
-            (differs && has_moved_again && !lab.moves_assets(first.last())).then(|| alone(lab, call.clone()))?
-        };
-        let Some((scenario, run)) = (!shifted(run).is_empty()).then(|| attempt(lab)).flatten() else {
-            return Vec::new();
-        };
+        let call = &run.last().transaction;
+        let is_open = !shifted(lab, run).is_empty() && outsider_can_shift(lab, call) == Some(true);
+        let Some((scenario, run)) = is_open.then(|| alone(lab, call.clone())).flatten() else { return Vec::new() };
         let shift = |variable| Self { kind: WriteKind::Shift, variable, scenario: scenario.clone(), run: run.clone() };
-        shifted(&run).into_iter().map(shift).collect()
+        shifted(lab, &run).into_iter().map(shift).collect()
     }
 
     /// The call takes only addresses, needs no wait or payment, and has no effect a second time.
@@ -187,6 +162,34 @@ pub(super) fn ignores_sender(lab: &mut Lab<'_>, run: &Run) -> bool {
     other.end().changes(run.end()).is_empty()
         && !used.any(|bytes| has_part(bytes, &OUTSIDER[..]))
         && other.branches.iter().all(|branch| [branch.left, branch.right] != [outsider; 2])
+}
+
+/// The variables that the last call moves by one of its arguments.
+fn shifted(lab: &Lab<'_>, run: &Run) -> Vec<Variable> {
+    let amounts = numbers(&lab.harness.calls, &run.last().transaction);
+    let changes = run.last().before.changes(run.end()).into_iter();
+    let by_argument = changes.filter(|(.., old, new)| amounts.iter().any(|(_, amount)| *amount == old.abs_diff(*new)));
+    by_argument.map(|(contract, slot, ..)| (contract, slot)).collect()
+}
+
+/// Whether an outsider's second call moves the same variables as its first, and by another amount if it asks for one. A call that
+/// fills a new record fails the first test, and a counter the second.
+fn outsider_can_shift(lab: &mut Lab<'_>, call: &Transaction) -> Option<bool> {
+    let table = &lab.harness.calls;
+    let (_, first) = alone(lab, by_outsider(table, call))?;
+    let (call, variables) = (&first.last().transaction, shifted(lab, &first));
+    let again = lab.after(&first, call)?;
+    if variables != shifted(lab, &again) || lab.moves_assets(first.last()) {
+        return Some(false);
+    }
+    let amounts = numbers(table, call).into_iter();
+    let mut larger = amounts.filter_map(|(field, word)| with_word(table, call, &field, word.checked_add(U256::ONE)?));
+    Some(larger.any(|larger| {
+        let changes = lab.after(&first, &larger).map(|other| again.end().changes(other.end())).unwrap_or_default();
+        changes.iter().any(|(contract, slot, one, other)| {
+            variables.contains(&(*contract, *slot)) && one.abs_diff(*other) == U256::ONE
+        })
+    }))
 }
 
 /// Runs a call right after the setup, without a wait; `None` unless it succeeds.
