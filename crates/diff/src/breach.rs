@@ -93,7 +93,8 @@ impl Replayer<'_> {
             OnBaseline::NotComparable => return None,
         };
         let Self { builds, harness, rules, .. } = *self;
-        let (rule, terms) = (&rules.rules[breach.rule][1], &rules.terms[1]);
+        let [_, rule] = &rules.rules[breach.rule];
+        let [_, terms] = &rules.terms;
         let last = sequence.transactions.last();
         let is_new = last.is_some_and(|last| builds.calls_new_function(harness, last));
         if rule.forbids_call() && (is_new || old_values.is_none()) {
@@ -142,12 +143,14 @@ impl Replayer<'_> {
 
     fn on_current_build(&mut self, breach: Breach, sequence: &Sequence) -> Option<Broken> {
         let Self { builds, harness, rules, .. } = *self;
-        let (rule, mut cells) = (&rules.rules[breach.rule][1], Cells::default());
+        let [_, rule] = &rules.rules[breach.rule];
+        let mut cells = Cells::default();
         let mut reader = Reader::new(harness, &rules.terms[1], &mut cells, harness.executor());
         if rule.is_about_access() {
             reader.watch_stand_ins();
         }
-        let (mut edits, mut ends_in_edit) = (Vec::new(), false);
+        let mut edits = Vec::new();
+        let mut ends_in_edit = false;
         let replayed = reader.replay(&harness.world.genesis, sequence, |executor, _| {
             let touched = builds.touched(&executor.observation().blocks, &mut Reached::default());
             ends_in_edit = !touched.is_empty();
@@ -169,7 +172,8 @@ impl Replayer<'_> {
 
     fn on_baseline(&mut self, breach: Breach, sequence: &Sequence) -> OnBaseline {
         let Self { builds, harness, rules, .. } = *self;
-        let (rule, mut cells) = (&rules.rules[breach.rule][0], Cells::default());
+        let [rule, _] = &rules.rules[breach.rule];
+        let mut cells = Cells::default();
         let (executor, genesis) = builds.baseline.prepare(harness);
         let mut reader = Reader::new(harness, &rules.terms[0], &mut cells, executor);
         let mut has_succeeded = false;
@@ -204,7 +208,8 @@ fn assertions(
     state: &Snapshot,
     harness: &Harness,
 ) -> [Vec<Assertion>; 2] {
-    let (succeeds, account) = (Assertion::Ends(true, None), harness.calls.main().address);
+    let succeeds = Assertion::Ends(true, None);
+    let account = harness.calls.main().address;
     let stores = call.slots().into_iter().map(|slot| Assertion::Stores(account, slot, state.slot(account, slot)));
     let of_new_behaviour = Vec::from_iter([succeeds.clone()].into_iter().chain(stores));
     let of_rule = rule.law(reader, call, state).map(|law| vec![succeeds, Assertion::Holds(law)]);

@@ -190,6 +190,9 @@ impl Diff {
     /// Takes the rules that a contract of the current build had on the baseline, which is called `base`. Returns whether they are
     /// new, and any applies.
     pub fn add_rules(&self, contract: ContractId, learned: &RuleSet, base: &str) -> bool {
+        if self.rules_of(contract).is_some() {
+            return false;
+        }
         let Some(rules) = ContractRules::new(&self.builds, contract, learned, base) else { return false };
         let mut found = self.found();
         let is_new = !found.rules.contains_key(&contract);
@@ -248,11 +251,7 @@ impl Diff {
         let Found { changes, tally, rules, .. } = &*self.found();
         let is_implied = |group: &Group| match (&group.function, group.kind) {
             (None, _) => changes.keys().any(|other| other.edit == group.edit && other.function.is_some()),
-            (_, ChangeKind::NowSucceeds | ChangeKind::AssetGain) => {
-                changes.contains_key(&Group { kind: ChangeKind::AccessOpened, ..group.clone() })
-            }
-            // The same function was restricted, which says more.
-            (_, ChangeKind::BrokenRule) => {
+            (_, ChangeKind::BrokenRule | ChangeKind::NowSucceeds | ChangeKind::AssetGain) => {
                 changes.contains_key(&Group { kind: ChangeKind::AccessOpened, ..group.clone() })
             }
             _ => false,

@@ -66,7 +66,10 @@ struct Checker<'a> {
 impl RuleSearch {
     /// `None` if the diff has no rules for the world's contract. The `seeds` should reach the edits.
     pub fn new(diff: Arc<Diff>, harness: Arc<Harness>, seed: u64, seeds: Vec<Sequence>) -> Option<Self> {
-        let rules = diff.rules_of(harness.contract).filter(|_| diff.applies_to(&harness))?;
+        if !diff.applies_to(&harness) {
+            return None;
+        }
+        let rules = diff.rules_of(harness.contract)?;
         let mut trial = Trial::new(harness.clone(), rules.terms[1].clone(), seed);
         trial.add(seeds);
         let breaches =
@@ -117,8 +120,10 @@ impl RuleSearch {
     /// Works for one turn. Returns the transactions and the gas that it took.
     pub fn run(&mut self, stop: &dyn Fn() -> bool) -> (u64, u64) {
         self.stale_turns += 1;
-        let (diff, harness, rules) = (self.diff.clone(), self.harness.clone(), self.breaches.rules.clone());
+        let diff = self.diff.clone();
+        let harness = self.harness.clone();
         if self.is_shrinking() {
+            let rules = self.breaches.rules.clone();
             let mut replayer = Replayer { builds: &diff.builds, harness: &harness, rules: &rules, runs: 0, gas: 0 };
             if self.shrinking.is_some() {
                 self.shrink(&mut replayer, stop);
