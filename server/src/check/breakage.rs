@@ -134,6 +134,12 @@ pub(super) fn dead_functions(campaign: &Campaign, changes: &[Arc<Change>]) -> Ve
     changes.iter().filter(|change| change.ignored.is_none() && campaign.always_reverts(change)).cloned().collect()
 }
 
+/// Whether a contract is not fuzzed only because it has nothing to call.
+pub(super) fn only_lacks_functions(harness: &Harness) -> bool {
+    let setup = Sequence { setup: harness.setup.clone(), transactions: Vec::new() };
+    harness.calls.calls().is_empty() && succeeds(harness, &setup)
+}
+
 fn succeeds(harness: &Harness, sequence: &Sequence) -> bool {
     let mut succeeds = true;
     harness.run(&mut harness.executor(), sequence, |step| succeeds &= step.outcome.status == Status::Success);

@@ -2,7 +2,7 @@
 
 use super::{
     affected::Affected,
-    breakage::{Breakage, dead_functions},
+    breakage::{Breakage, dead_functions, only_lacks_functions},
     search::{EarlyEnd, Outcome},
     subject::Subject,
     unseen,
@@ -93,7 +93,7 @@ impl Finished<'_> {
         for event in &self.events {
             let (contract, why) = match event {
                 Event::Worldless { contract, why, .. } => (*contract, why),
-                Event::Undeployable { harness, why, .. } => (harness.contract, why),
+                Event::Undeployable { harness, why, .. } if !only_lacks_functions(harness) => (harness.contract, why),
                 _ => continue,
             };
             let may_be_broken = match HarnessKind::of(build, contract) {

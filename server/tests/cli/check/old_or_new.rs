@@ -115,6 +115,14 @@ fn a_constructor_that_now_always_reverts() {
 }
 
 #[test]
+fn a_contract_that_loses_its_last_function_still_runs() {
+    let dial = "contract Dial { uint at; constructor(uint to) { require(to != 7); at = to; } function turn() external { at = 1; } }";
+    let repository = Repository::of(&[("src/Dial.sol", dial)]);
+    repository.edit("src/Dial.sol", "external", "internal");
+    assert_says(check(&repository, ""), 0, &["check passed"]);
+}
+
+#[test]
 fn an_initializer_that_is_closed_on_the_implementation_still_works() {
     let vault = "/// @custom:oz-upgrades\ncontract Vault { bool initialized; address public owner;
         modifier initializer() { require(!initialized); initialized = true; _; }
