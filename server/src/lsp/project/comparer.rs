@@ -4,7 +4,7 @@
 use super::{
     accepted,
     event::{EventSink, ProjectEvent},
-    learner::{Learner, Lesson},
+    learner::{EditedContracts, Learner, Lesson},
 };
 use crate::baseline::{self, Baseline, RuleCache};
 use anyhow::{Result, anyhow};
@@ -120,8 +120,8 @@ impl Comparer {
         let base = before.map(|before| {
             let base = baseline.rules(project, build, &before);
             campaign.compare(before, build, move || events.emit(ProjectEvent::BehaviourChanged));
-            base.check_cached(&campaign);
-            base
+            let missing = base.check_cached(&campaign);
+            EditedContracts { base, missing }
         });
         let lesson = Lesson {
             campaign: job.campaign.clone(),

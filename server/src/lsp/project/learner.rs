@@ -4,7 +4,7 @@
 use crate::baseline::{BaseRules, Resources, RuleCache, learn_from};
 use bellwether_campaign::{Campaign, Pool, yield_to_others};
 use bellwether_fuzzer::ContractSurvey;
-use bellwether_source::compile::{Build, Compiler};
+use bellwether_source::compile::{Build, Compiler, ContractId};
 use bellwether_world::harness::HarnessKind;
 use std::{
     cell::RefCell,
@@ -34,8 +34,14 @@ pub(super) struct Lesson {
     /// The files that differ from the baseline.
     pub(super) edited: BTreeSet<PathBuf>,
     /// `None` if no production code is edited.
-    pub(super) base: Option<BaseRules>,
+    pub(super) base: Option<EditedContracts>,
     pub(super) compiler: Box<dyn Fn() -> Compiler + Send>,
+}
+
+pub(super) struct EditedContracts {
+    pub(super) base: BaseRules,
+    /// Those whose rules were not in the cache at the save.
+    pub(super) missing: Vec<ContractId>,
 }
 
 pub(super) struct Learner {
@@ -79,7 +85,11 @@ impl Learner {
     }
 
     /// A save does not end this work, since its result is as good for the next build.
-    fn learn_edited(&self, lesson: &Lesson, base: &BaseRules) {
+    fn learn_edited(&self, lesson: &Lesson, EditedContracts { base, missing }: &EditedContracts) {
+        if missing.is_empty() {
+            return;
+        }
+        // The lesson before may have learned them since.
         let Some(missing) = lesson.campaign.upgrade().map(|campaign| base.check_cached(&campaign)) else { return };
         let may_go_on = || self.wait_for_spare_time(lesson);
         if missing.is_empty() || !may_go_on() {
