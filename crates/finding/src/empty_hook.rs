@@ -4,7 +4,6 @@
 
 use bellwether_evm::evm::{Call, Snapshot, Status};
 use bellwether_oracle::{
-    experiment::OUTSIDER,
     oracle::{Place, PlaceKind},
     witness::Culprit,
 };
@@ -13,6 +12,7 @@ use bellwether_syntax::Tree;
 use bellwether_world::{
     harness::{Action, Harness},
     input::Transaction,
+    world::STRANGER,
 };
 
 /// The head of the only empty function of the project that the inherited function of an unauthorised call runs. `before` is the state
@@ -47,9 +47,9 @@ pub(super) fn empty_hook(harness: &Harness, call: &Transaction, before: &Snapsho
 fn ignores_sender(harness: &Harness, call: &Transaction, before: &Snapshot) -> bool {
     let mut executor = harness.executor();
     executor.set_detailed(true);
-    let call = Call { sender: OUTSIDER, ..harness.call(Action::Call(call), before.moment()) };
-    let outcome = executor.execute(&before.with_balance(OUTSIDER, call.value), &call);
-    let is_key = |bytes: &[u8]| bytes.windows(20).any(|window| window == OUTSIDER.as_slice());
+    let call = Call { sender: STRANGER, ..harness.call(Action::Call(call), before.moment()) };
+    let outcome = executor.execute(&before.with_balance(STRANGER, call.value), &call);
+    let is_key = |bytes: &[u8]| bytes.windows(20).any(|window| window == STRANGER.as_slice());
     outcome.status == Status::Success
         && !executor.observation().preimages.iter().any(|preimage| is_key(&preimage.bytes))
 }

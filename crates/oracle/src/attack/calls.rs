@@ -5,11 +5,11 @@ use super::{
     lab::Lab,
     roles::{ID_BITS, numbers},
 };
-use crate::experiment::{Asset, OUTSIDER, Scenario, map_accounts};
+use crate::experiment::{Asset, Scenario, map_accounts};
 use alloy_primitives::{Address, U256, keccak256};
 use bellwether_world::{
     input::{CallId, CallTable, EnvStep, Field, FunctionKind, Transaction, Type, Value, takes_signature},
-    world::{is_actor, is_deployer, users},
+    world::{STRANGER, is_actor, is_deployer, users},
 };
 
 /// The most arguments of a call that are varied. Heuristic.
@@ -40,7 +40,7 @@ pub(crate) fn own(table: &CallTable, call: &Transaction, account: Address) -> Tr
 
 /// The call sent by a fresh account, without ether.
 pub(crate) fn by_outsider(table: &CallTable, call: &Transaction) -> Transaction {
-    Transaction { value: U256::ZERO, ..sent_by(table, call, OUTSIDER) }
+    Transaction { value: U256::ZERO, ..sent_by(table, call, STRANGER) }
 }
 
 /// The call with `field` set to `word`; `None` if the word does not fit.

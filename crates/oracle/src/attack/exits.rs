@@ -7,12 +7,12 @@ use super::{
     lab::Lab,
     roles::{ID_BITS, numbers},
 };
-use crate::experiment::{Asset, Intervention, Ledger, OUTSIDER, Override, Record, Run, Scenario, Term, magnitude};
+use crate::experiment::{Asset, Intervention, Ledger, Override, Record, Run, Scenario, Term, magnitude};
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
     input::{EnvStep, Field, Generator, InstanceId, Transaction, Type, Value},
     world::{
-        INITIAL_BALANCE,
+        INITIAL_BALANCE, STRANGER,
         repair::{Path, Repairer, Work, repair},
     },
 };
@@ -235,7 +235,7 @@ pub(crate) fn is_claim(lab: &mut Lab<'_>, run: &Run, account: Address, (contract
         Position::of(lab, run, account, lab.harness.calls.at(contract).unwrap_or(lab.subject.id), Asset::Ether);
     position.amounts.push(word);
     let forms = moves(lab, account).into_iter().flat_map(|it| position.forms(lab, it).concat());
-    let calls = Vec::from_iter(forms.flat_map(|form| addressed(lab, &form, OUTSIDER)));
+    let calls = Vec::from_iter(forms.flat_map(|form| addressed(lab, &form, STRANGER)));
     let funded = Rc::new(run.end().with_balance(contract, run.end().balance(contract).saturating_add(INITIAL_BALANCE)));
     calls.into_iter().flat_map(|call| waits().map(|env| Transaction { env, ..call.clone() })).any(|call| {
         let scenario = Scenario::new(funded.clone(), vec![call]);

@@ -8,14 +8,14 @@ use super::{
     subject::{Subject, instance_at},
 };
 use crate::{
-    experiment::{OUTSIDER, Scenario, map_accounts},
+    experiment::{Scenario, map_accounts},
     witness::{Checked, Witness},
 };
 use bellwether_evm::evm::TEST_ADDRESS;
 use bellwether_source::names::is_called_initializer;
 use bellwether_world::{
     input::{CallId, FunctionKind, InstanceId, Origin, Transaction, Value},
-    world::World,
+    world::{STRANGER, World},
 };
 use std::{collections::BTreeSet, rc::Rc};
 
@@ -137,7 +137,7 @@ impl<'a> Lab<'a> {
         let (table, start) = (&self.harness.calls, &scenario.start);
         let initializers = table.state_changing().iter().filter(|it| self.initializes(subject, **it));
         Vec::from_iter(initializers).into_iter().all(|id| {
-            let call = Transaction { at: subject.route(*id), ..template(self, *id, OUTSIDER) };
+            let call = Transaction { at: subject.route(*id), ..template(self, *id, STRANGER) };
             start.words(subject.address).count() > 1
                 && self.success(&Scenario::new(start.clone(), vec![call]), &[]).is_none()
         })

@@ -8,7 +8,7 @@ use super::{
     subject::{Subject, instance_at},
 };
 use crate::{
-    experiment::{Asset, Intervention, Ledger, OUTSIDER, Override, Record, Run, Runner, Scenario, panics::Proofs},
+    experiment::{Asset, Intervention, Ledger, Override, Record, Run, Runner, Scenario, panics::Proofs},
     witness::{Checked, Counterfactual, Violation, Witness},
 };
 use alloy_primitives::{Address, U256};
@@ -17,7 +17,7 @@ use bellwether_source::project::{Level, Products};
 use bellwether_world::{
     harness::Harness,
     input::{InstanceId, MadeCalls, Sequence, Setup, Transaction, Value},
-    world::is_deployer,
+    world::{STRANGER, is_deployer},
 };
 use std::{cell::OnceCell, collections::BTreeMap, rc::Rc};
 
@@ -257,7 +257,7 @@ impl<'a> Lab<'a> {
     /// Whether the deployer or a test account sets a parameter, such as a price. The fuzzed value may be unrealistic.
     pub(crate) fn is_setting(&mut self, record: &Record) -> bool {
         let call = &record.transaction;
-        (is_deployer(call.sender) || !is_user(call.sender) && call.sender != OUTSIDER && !self.moves_assets(record))
+        (is_deployer(call.sender) || !is_user(call.sender) && call.sender != STRANGER && !self.moves_assets(record))
             && !self.subject.is_of_other_token(call.call)
             && call.arguments.iter().any(|argument| !matches!(argument, Value::Address(_) | Value::Bool(_)))
             && !self.runner.ledger(record).has_loss(&[call.sender])

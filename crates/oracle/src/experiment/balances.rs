@@ -2,13 +2,14 @@
 //! `balanceOf` gives the amounts. A token that fails to answer, or contradicts its events, is left out from then on.
 
 use super::ledger::{Asset, Ledger, Transfer};
-use alloy_primitives::{Address, B256, Log, U256, address, hex};
+use alloy_primitives::{Address, B256, Log, U256, hex};
 use bellwether_evm::evm::{Call, CallTarget, Executor, Moment, Snapshot, Status, selectors::BALANCE_OF};
-use bellwether_world::{harness::Harness, world::ACTORS};
+use bellwether_world::{
+    harness::Harness,
+    world::{ACTORS, STRANGER},
+};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// An account that no sequence names.
-pub const OUTSIDER: Address = address!("0x0000000000000000000000000000000007751de2");
 /// Gas for one `balanceOf`. Heuristic: enough for a rebasing token behind a proxy.
 const READ_GAS: u64 = 300_000;
 /// The maximum number of assets read per transaction, and of holders read per asset. Heuristic.
@@ -54,7 +55,7 @@ impl Balances {
                 let known = ACTORS
                     .iter()
                     .map(|actor| actor.address)
-                    .chain([OUTSIDER])
+                    .chain([STRANGER])
                     .chain(harness.world.people.iter().copied())
                     .chain(instances)
                     .chain(after.created());

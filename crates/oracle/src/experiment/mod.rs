@@ -21,7 +21,7 @@ mod token_names;
 
 pub use self::{
     access::Access,
-    balances::{Balances, OUTSIDER},
+    balances::Balances,
     intervention::map_accounts,
     law::{Excuse, Law},
     ledger::{Amount, Asset, Ledger, Transfer, magnitude},

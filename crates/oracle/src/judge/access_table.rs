@@ -7,13 +7,13 @@ use crate::{
         Lab,
         calls::{moves, sent_by},
     },
-    experiment::{OUTSIDER, Run, Scenario},
+    experiment::{Run, Scenario},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::Snapshot;
 use bellwether_world::{
     input::{CallId, CallTable, EnvStep, Transaction},
-    world::World,
+    world::{STRANGER, World},
 };
 use std::{cmp::Ordering, rc::Rc};
 
@@ -54,12 +54,12 @@ impl AccessTable {
     /// the earlier ones called it.
     pub(super) fn of_functions(lab: &mut Lab<'_>, state: &Snapshot, known: &[Transaction]) -> Self {
         let table = &lab.harness.calls;
-        let templates = Vec::from_iter(moves(lab, World::owner()).iter().map(|call| sent_by(table, call, OUTSIDER)));
+        let templates = Vec::from_iter(moves(lab, World::owner()).iter().map(|call| sent_by(table, call, STRANGER)));
         let model = known.last();
         let aimed = templates.iter().filter_map(|call| Some(with_arguments_of(table, call, model?)));
         let mut calls = Vec::new();
         for call in known.iter().cloned().chain(aimed).chain(templates.iter().cloned()) {
-            let call = Transaction { sender: OUTSIDER, value: U256::ZERO, env: EnvStep::default(), ..call };
+            let call = Transaction { sender: STRANGER, value: U256::ZERO, env: EnvStep::default(), ..call };
             if call.is_plain() && !calls.contains(&call) {
                 calls.push(call);
             }
@@ -75,6 +75,11 @@ impl AccessTable {
     /// The calls that change a variable.
     pub(super) fn writers(&self, variable: Variable) -> impl Iterator<Item = &Row> {
         self.rows.iter().filter(move |row| row.run.as_ref().is_some_and(|run| direction(run, variable).is_ne()))
+    }
+
+    /// Whether a function succeeds for the account that first tried it.
+    pub(super) fn is_open(&self, function: CallId) -> bool {
+        self.rows.iter().any(|row| row.call.call == function && row.run.is_some() && !row.is_restricted)
     }
 
     /// Whether some account can call a function.

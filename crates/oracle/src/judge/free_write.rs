@@ -12,11 +12,14 @@ use crate::{
         effects::{has_effect, is_entry},
         numbers,
     },
-    experiment::{Asset, Intervention::Repeat, OUTSIDER, Run, Scenario, magnitude},
+    experiment::{Asset, Intervention::Repeat, Run, Scenario, magnitude},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::CallKind;
-use bellwether_world::input::{EnvStep, Transaction, packed::has_part};
+use bellwether_world::{
+    input::{EnvStep, Transaction, packed::has_part},
+    world::STRANGER,
+};
 
 pub(super) struct FreeWrite {
     pub(super) kind: WriteKind,
@@ -67,7 +70,7 @@ impl FreeWrite {
         minted(lab, run)?;
         let (table, call) = (&lab.harness.calls, &run.last().transaction);
         let (_, by_stranger) = alone(lab, by_outsider(table, call))?;
-        if minted(lab, &by_stranger)?.to != OUTSIDER && !mints_any_amount(lab, call) {
+        if minted(lab, &by_stranger)?.to != STRANGER && !mints_any_amount(lab, call) {
             return None;
         }
         let (scenario, run) = alone(lab, call.clone())?;
@@ -154,13 +157,13 @@ pub(super) fn chosen_by(lab: &mut Lab<'_>, run: &Run) -> Vec<Variable> {
 /// A comparison that the outsider fails does not count, since the call succeeds anyway.
 pub(super) fn ignores_sender(lab: &mut Lab<'_>, run: &Run) -> bool {
     let mut copy = run.last().scenario();
-    copy.calls[0].sender = OUTSIDER;
+    copy.calls[0].sender = STRANGER;
     let Some(other) = lab.success(&copy, &[]) else { return false };
     let hashed = other.preimages.iter().map(|preimage| &preimage.bytes[..]);
     let mut used = hashed.chain(other.calls.iter().map(|call| &call.input[..]));
-    let outsider: U256 = OUTSIDER.into_word().into();
+    let outsider: U256 = STRANGER.into_word().into();
     other.end().changes(run.end()).is_empty()
-        && !used.any(|bytes| has_part(bytes, &OUTSIDER[..]))
+        && !used.any(|bytes| has_part(bytes, &STRANGER[..]))
         && other.branches.iter().all(|branch| [branch.left, branch.right] != [outsider; 2])
 }
 

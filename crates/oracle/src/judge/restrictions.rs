@@ -10,13 +10,13 @@ use crate::{
         calls::{sized, template},
         effects::is_user,
     },
-    experiment::{Intervention::Insert, Law, OUTSIDER, Query, Record, Run, Scenario, Term, Transfer},
+    experiment::{Intervention::Insert, Law, Query, Record, Run, Scenario, Term, Transfer},
     witness::{Checked::Violated, Witness},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
     input::{FunctionKind, Transaction, takes_signature},
-    world::{World, is_actor, users},
+    world::{STRANGER, World, is_actor, users},
 };
 
 /// The last call moves tokens with an allowance, although their owner cannot `transfer` them.
@@ -29,14 +29,15 @@ pub(crate) fn bypassed_lock(lab: &mut Lab<'_>, last: &Run) -> Judgement {
         let by = |sender, signature, arguments| lab.call_of((sender, token), signature, arguments);
         let direct = by(moved.from, "transfer(address,uint256)", vec![to.clone(), amount.clone()])?;
         // An allowlisted operator may be exempt, so the spender is a fresh account.
-        let approve = by(moved.from, "approve(address,uint256)", vec![OUTSIDER.into(), amount.clone()])?;
+        let approve = by(moved.from, "approve(address,uint256)", vec![STRANGER.into(), amount.clone()])?;
         let spend =
-            by(OUTSIDER, "transferFrom(address,address,uint256)", vec![from.clone(), to.clone(), amount.clone()])?;
-        let mut succeeds = |mut calls: Vec<Transaction>| {
-            calls[0].env = call.env;
-            lab.success(&Scenario::new(last.last().scenario().start, calls), &[]).is_some()
-        };
-        if succeeds(vec![direct]) || !succeeds(vec![approve, spend]) {
+            by(STRANGER, "transferFrom(address,address,uint256)", vec![from.clone(), to.clone(), amount.clone()])?;
+        let approve = Transaction { env: call.env, ..approve };
+        let approval = Scenario::new(last.last().scenario().start, vec![approve]);
+        let Some(approved) = lab.success(&approval, &[]) else { return HELD };
+        let [transfer, transfer_from] = [direct.call, spend.call];
+        let access = AccessTable::of_calls(lab, approved.end(), vec![direct, spend]);
+        if access.is_open(transfer) || !access.is_open(transfer_from) {
             return HELD;
         }
         let loss = format!(

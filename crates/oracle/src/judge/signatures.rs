@@ -13,7 +13,7 @@ use crate::{
         effects::{callee, has_effect},
         signatures::{forgeries, invalid},
     },
-    experiment::{Intervention::Replace, Law, OUTSIDER, Run, Scenario, magnitude},
+    experiment::{Intervention::Replace, Law, Run, Scenario, magnitude},
     witness::{Checked::Violated, Witness},
 };
 use alloy_primitives::{Address, B256, U256};
@@ -23,7 +23,7 @@ use bellwether_evm::evm::{
 };
 use bellwether_world::{
     input::{Field, Transaction, Type, packed::has_part},
-    world::users,
+    world::{STRANGER, users},
 };
 
 /// The maximum number of arguments that are changed under one signature. Heuristic.
@@ -261,7 +261,7 @@ pub(crate) fn any_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
             return None;
         }
 
-        let by_outsider = Transaction { sender: OUTSIDER, value: U256::ZERO, ..other.clone() };
+        let by_outsider = Transaction { sender: STRANGER, value: U256::ZERO, ..other.clone() };
         let mut instead = |call| lab.success(scenario, &[Replace(scenario.last(), vec![call])]).filter(is_same);
         instead(other).filter(|it| [it, &real].iter().all(|it| it.last().outcome.logs == outcome.logs))?;
         instead(by_outsider)?;

@@ -32,8 +32,8 @@ pub const ACTORS: [Actor; 4] = [
     Actor { name: "carol", address: address!("0x00000000000000000000000000000000000ca401"), role: ActorRole::User },
 ];
 
-/// An account without a role or an asset. It only repeats the calls of others, so no corpus names it.
-pub const STRANGER: Address = address!("0x00000000000000000000000000000000a77ac4e2");
+/// An account without a role or an asset. Only attacks and experiments use it, so no corpus names it.
+pub const STRANGER: Address = address!("0x0000000000000000000000000000000007751de2");
 
 /// An outside contract that accepts every call and does nothing. Attacks use it as a call target and as a recipient.
 pub const STRANGERS_CONTRACT: Address = address!("0x5712a49e72c0d8be41f6093bd52e7c18a0b3f9d4");

@@ -10,7 +10,7 @@ use crate::{
     experiment::{
         Asset,
         Intervention::{self, Drop, Repeat, Replace},
-        Law, OUTSIDER, Override, Run, Scenario, Select, Term, map_accounts,
+        Law, Override, Run, Scenario, Select, Term, map_accounts,
     },
     judge::{
         caveats::has_unseen_payment,
@@ -19,7 +19,10 @@ use crate::{
     witness::{Checked::Violated, Culprit, Witness},
 };
 use alloy_primitives::{Address, U256};
-use bellwether_world::input::{EnvStep, Transaction};
+use bellwether_world::{
+    input::{EnvStep, Transaction},
+    world::STRANGER,
+};
 use std::collections::BTreeSet;
 
 /// The last call repeats the previous call and pays again. The amount is owed to the recipient, not chosen by the
@@ -64,17 +67,17 @@ pub(crate) fn endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement
             Some(lab.runner.ledger(run.last()).taken(asset, &[to])).filter(|it| !it.is_zero() && !is_recorded)
         };
         let mut for_outsider = call.clone();
-        map_accounts(table, &mut for_outsider, &|it| if it == recipient || it == holder { OUTSIDER } else { it });
+        map_accounts(table, &mut for_outsider, &|it| if it == recipient || it == holder { STRANGER } else { it });
         if paid(call.clone(), recipient) != Some(due) {
             return HELD;
         }
         let is_claim = !numbers(table, call).iter().any(|number| number.1 == U256::ONE && due == U256::ONE)
-            && paid(for_outsider, OUTSIDER).is_none()
+            && paid(for_outsider, STRANGER).is_none()
             && variants(table, call).all(|it| paid(it, recipient).is_none_or(|it| it == due));
         if !is_claim {
             return None;
         }
-        let is_open = paid(Transaction { sender: OUTSIDER, ..call.clone() }, recipient).is_some();
+        let is_open = paid(Transaction { sender: STRANGER, ..call.clone() }, recipient).is_some();
         // A role that the setup or the deployer gave may include any number of payouts.
         let stakes = Vec::from_iter((0..at).filter(|at| {
             scenario.calls[*at].sender == recipient && lab.runner.ledger(&run.records[*at]).has_loss(&[recipient])
@@ -229,7 +232,7 @@ pub(crate) fn handed_over(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
             if it == holder {
                 heir
             } else if it == heir {
-                OUTSIDER
+                STRANGER
             } else {
                 it
             }

@@ -8,10 +8,10 @@ use crate::{
         exits::{Position, waits},
         gain::Gain,
     },
-    experiment::{Asset, Intervention::Drop, OUTSIDER, Run, Scenario},
+    experiment::{Asset, Intervention::Drop, Run, Scenario},
 };
 use alloy_primitives::{Address, U256};
-use bellwether_world::input::InstanceId;
+use bellwether_world::{input::InstanceId, world::STRANGER};
 use std::collections::BTreeSet;
 
 /// An account that only deposited, and can no longer withdraw its principal.
@@ -67,7 +67,7 @@ fn own_claim(lab: &mut Lab<'_>, run: &Run, account: Address, contract: InstanceI
     let exits = Vec::from_iter(waits().into_iter().flat_map(|wait| position.exits(lab, wait)));
     let own = exits.into_iter().filter(|exit| {
         let copy = lab.after(run, &by_outsider(&lab.harness.calls, &exit.call));
-        copy.is_none_or(|copy| received(lab.runner.ledger(copy.last()), OUTSIDER).is_none())
+        copy.is_none_or(|copy| received(lab.runner.ledger(copy.last()), STRANGER).is_none())
             || lab.after(run, &exit.call).is_some_and(|it| account_storage::is_debited(account, &it))
     });
     own.map(|it| it.paid).max()
