@@ -4,14 +4,14 @@ use super::{
     edits::{Edits, has_code_of},
     storage::LayoutPair,
 };
-use alloy_primitives::{Address, Bytes};
+use alloy_primitives::Bytes;
 use bellwether_evm::{
     code::{ProgramId, Programs, Stage, named_layout, predecessor},
     evm::{Branch, Creation, Executor, Snapshot, Switch},
 };
 use bellwether_oracle::witness::Skip;
-use bellwether_source::compile::{Build, Bytecode, Contract, ContractId, SourceId};
-use bellwether_world::{harness::Harness, input::InstanceId};
+use bellwether_source::compile::{Build, Contract, ContractId, SourceId};
+use bellwether_world::harness::Harness;
 use foundry_compilers::artifacts::StorageLayout;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -19,9 +19,6 @@ use std::{
 };
 
 pub(super) const OTHER_BASE: &str = "choose another revision with `--base` or `diff.base`";
-
-/// The address of each library, by file and name.
-type Libraries = BTreeMap<(String, String), Address>;
 
 /// A contract whose code the edits change.
 #[derive(Debug)]
@@ -127,7 +124,7 @@ impl Substitution {
 
     /// An executor that deploys the baseline's code, and the first state of the world with the baseline's libraries.
     pub(super) fn prepare(self: &Arc<Self>, harness: &Harness) -> (Executor, Snapshot) {
-        let (libraries, mut genesis) = (libraries(harness), harness.world.genesis.clone());
+        let (libraries, mut genesis) = (harness.libraries(), harness.world.genesis.clone());
         for ((file, name), address) in &libraries {
             if let Some(library) = harness.build.find_contract(file, name).and_then(|id| self.contracts.get(&id)) {
                 genesis = genesis.with_code(*address, library.old.runtime.linked(&libraries));
@@ -144,7 +141,7 @@ impl Substitution {
         executor.substitute(Box::new(move |code| {
             let code = current.expand_stub(code).unwrap_or_else(|| code.clone());
             let replaced = this.contracts.values().find_map(|Replaced { old, new, .. }| {
-                let arguments = arguments(&new.creation, &code).or_else(|| arguments(&old.creation, &code))?;
+                let arguments = new.creation.arguments_in(&code).or_else(|| old.creation.arguments_in(&code))?;
                 let with = |of: &Contract| Bytes::from([&of.creation.linked(&libraries)[..], arguments].concat());
                 Some(Creation { code: with(old), addressed_as: with(new) })
             });
@@ -152,35 +149,6 @@ impl Substitution {
         }));
         (executor, genesis)
     }
-}
-
-/// The constructor's arguments, if `init_code` creates this contract.
-fn arguments<'a>(creation: &Bytecode, init_code: &'a [u8]) -> Option<&'a [u8]> {
-    let (code, arguments) = init_code.split_at_checked(creation.code.len())?;
-    (creation.linked(&linked_in(creation, code)) == *code).then_some(arguments)
-}
-
-fn linked_in(compiled: &Bytecode, code: &[u8]) -> Libraries {
-    let links = compiled.links.iter().filter_map(|link| {
-        Some(((link.file.clone(), link.library.clone()), Address::from_slice(code.get(link.offset..link.offset + 20)?)))
-    });
-    links.collect()
-}
-
-/// The libraries of a world, with those that they link to.
-fn libraries(harness: &Harness) -> Libraries {
-    let Harness { build, world, .. } = harness;
-    let deployed = (0..).map(InstanceId).zip(&world.creations).take(harness.calls.instances().len());
-    let deployed = deployed.filter_map(|(id, code)| Some((build.contract(harness.deployed_contract(id)?), code)));
-    let mut open: Vec<_> = deployed.flat_map(|(contract, code)| linked_in(&contract.creation, code)).collect();
-    let mut found = Libraries::new();
-    while let Some((name, address)) = open.pop() {
-        let library = build.find_contract(&name.0, &name.1);
-        if let (None, Some(library)) = (found.insert(name, address), library) {
-            open.extend(linked_in(&build.contract(library).runtime, &world.genesis.code(address)));
-        }
-    }
-    found
 }
 
 fn constructor(contract: &Contract) -> Vec<String> {

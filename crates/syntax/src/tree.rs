@@ -12,6 +12,7 @@ mod views;
 pub use arena::SyntaxTree;
 pub use kinds::Syntax;
 pub use node::{Tree, Trees};
+pub use queries::without_locations;
 pub use stored::StoredTree;
 pub use views::{
     Assembly, AssemblyReference, Call, CallKind, Contract, ContractKind, Function, Import, Literal, Variable,

@@ -172,6 +172,7 @@ impl Executor {
             inner,
             substitute: None,
             shadow: None,
+            tracer: None,
             signatures: Signatures::default(),
             instruments,
             creates_at: Address::ZERO,
@@ -344,6 +345,9 @@ impl Executor {
         ctx.chain.recorder.is_light = self.is_light && !ctx.chain.recorder.detailed && self.evm.shadow.is_none();
         ctx.chain.recorder.begin();
         ctx.chain.checker.iter_mut().for_each(|checker| checker.begin());
+        if let Some(tracer) = &self.evm.tracer {
+            tracer.borrow_mut().begin();
+        }
         self.call = Some(call.clone());
         self.released_call.take();
         self.after.take();

@@ -43,6 +43,7 @@ pub mod signatures;
 mod snapshot;
 mod switch;
 mod test_result;
+mod tracer;
 mod unchanged_code;
 mod wrap;
 
@@ -84,5 +85,6 @@ pub use shadow_frame::Message;
 pub use snapshot::{Snapshot, block_hash, code_swap::CodeSwap};
 pub use switch::Switch;
 pub use test_result::TestResult;
+pub use tracer::{MachineState, Tracer};
 pub use unchanged_code::UnchangedCode;
 pub use wrap::{Exact, Wrap};

@@ -11,6 +11,7 @@ use super::{
     recorder::FrameEnd,
     shadow::Shadow,
     signatures::{ECRECOVER, Signatures},
+    tracer::{MachineState, Tracer},
 };
 use alloy_primitives::{Address, Bytes};
 use bellwether_fork::fork::{missing_precompile, reads};
@@ -23,11 +24,18 @@ use revm::{
     },
     interpreter::{
         CallOutcome, CallScheme, CreateInputs, CreateScheme, FrameInput, Gas, InstructionResult, InterpreterAction,
-        InterpreterResult, interpreter::EthInterpreter, interpreter_action::FrameInit, interpreter_types::Jumps,
+        InterpreterResult,
+        interpreter::EthInterpreter,
+        interpreter_action::FrameInit,
+        interpreter_types::{Jumps, LoopControl},
     },
     primitives::hardfork::SpecId,
 };
-use std::convert::Infallible;
+use std::{
+    cell::{RefCell, RefMut},
+    convert::Infallible,
+    rc::Rc,
+};
 
 /// The price of `ecrecover`.
 const ECRECOVER_GAS: u64 = 3_000;
@@ -46,6 +54,7 @@ pub(super) struct Observed {
     pub(super) inner: Inner,
     pub(super) substitute: Option<Substitute>,
     pub(super) shadow: Option<Box<Shadow>>,
+    pub(super) tracer: Option<Rc<RefCell<dyn Tracer>>>,
     pub(super) signatures: Signatures,
     pub(super) instruments: bool,
     /// The address of the contract that a creation transaction deploys.
@@ -152,14 +161,59 @@ impl Observed {
 
     /// Runs the innermost frame until it calls or ends.
     fn interpret(&mut self) -> InterpreterAction {
+        let is_watched = self.inner.ctx.chain.cheats.as_ref().is_some_and(|cheats| cheats.watches_instructions());
+        if is_watched || self.tracer.is_some() {
+            return self.interpret_stepwise(is_watched);
+        }
         let (machine, frame, instructions) =
             (&mut self.inner.ctx, self.inner.frame_stack.get(), &self.inner.instruction);
-        if machine.chain.cheats.as_ref().is_some_and(|cheats| cheats.watches_instructions()) {
-            return cheatcodes::run_stepwise(machine, &mut frame.interpreter, instructions, frame.depth + 1);
-        }
         match self.shadow.as_mut().filter(|shadow| !shadow.is_full()) {
             Some(shadow) => shadow.run(machine, &mut frame.interpreter, instructions, frame.depth),
             None => frame.interpreter.run_plain(instructions.instruction_table(), instructions.gas_table(), machine),
+        }
+    }
+
+    /// Like `interpret`, but shows each instruction to the tracer, and to the cheatcodes if they watch.
+    fn interpret_stepwise(&mut self, is_watched: bool) -> InterpreterAction {
+        let machine = &mut self.inner.ctx;
+        let instructions = &self.inner.instruction;
+        let EthFrame { interpreter, depth, .. } = self.inner.frame_stack.get();
+        let mut tracer = self.tracer.as_ref().map(|tracer| tracer.borrow_mut());
+        loop {
+            if is_watched && let Some(action) = cheatcodes::inspect_instruction(machine, interpreter, *depth + 1) {
+                return action;
+            }
+            if let Some(tracer) = &mut tracer {
+                tracer.step(&MachineState { machine, frame: interpreter });
+            }
+            if let Err(result) = interpreter.step(instructions.instruction_table(), instructions.gas_table(), machine) {
+                if interpreter.bytecode.action().is_none() {
+                    interpreter.halt(result);
+                }
+                return interpreter.take_next_action();
+            }
+        }
+    }
+
+    /// The tracer, unless an annotation is being evaluated.
+    fn call_tracer(&self) -> Option<RefMut<'_, dyn Tracer>> {
+        let tracer = self.tracer.as_ref()?;
+        (!self.inner.ctx.chain.recorder.is_in_fork()).then(|| tracer.borrow_mut() as RefMut<'_, dyn Tracer>)
+    }
+
+    /// Shows the tracer a call that has just started, and that has also ended if there is a `result`.
+    fn trace_call(&mut self, mut call: CallNode, result: Option<&FrameResult>) {
+        if result.is_none() && call.kind == CallKind::Create {
+            call.target = self.inner.frame_stack.get().interpreter.input.target_address;
+            call.code = call.target;
+        }
+        let Some(mut tracer) = self.call_tracer() else { return };
+        match result.map(FrameResult::interpreter_result) {
+            None => tracer.enter(call, self.inner.ctx.chain.recorder.program()),
+            Some(ended) => {
+                tracer.enter(call, None);
+                tracer.leave(ended.result.is_ok(), &ended.output);
+            }
         }
     }
 
@@ -252,7 +306,10 @@ impl EvmTr for Observed {
         }
         let (kind, depth) = (kind(&init.frame_input), init.depth as u32);
         let machine = &self.inner.ctx;
-        let call = machine.chain.recorder.keeps_calls().then(|| opened(&init.frame_input, depth, machine)).flatten();
+        let recorder = &machine.chain.recorder;
+        let has_room = |bytes| recorder.observation.calls.has_room_for(bytes);
+        let call = recorder.keeps_calls().then(|| opened(&init.frame_input, depth, machine, has_room)).flatten();
+        let traced = self.tracer.as_ref().and_then(|_| opened(&init.frame_input, depth, machine, |_| true));
         let started = match self.start(init, answer, ending)? {
             ItemOrResult::Item(_) => None,
             ItemOrResult::Result(result) => Some(result),
@@ -280,6 +337,9 @@ impl EvmTr for Observed {
                 _ => recorder.open_call(call),
             });
             recorder.enter(kind, depth, hash, &code, call);
+        }
+        if let Some(call) = traced {
+            self.trace_call(call, started.as_ref());
         }
         match started {
             Some(result) => Ok(ItemOrResult::Result(result)),
@@ -311,8 +371,12 @@ impl EvmTr for Observed {
         &mut self,
         mut result: <Self::Frame as FrameTr>::FrameResult,
     ) -> Result<Option<FrameResult>, ContextError<Infallible>> {
-        let frame = self.inner.frame_stack.get();
-        if frame.is_finished() {
+        if self.inner.frame_stack.get().is_finished() {
+            if let Some(mut tracer) = self.call_tracer() {
+                let ended = result.interpreter_result();
+                tracer.leave(ended.result.is_ok(), &ended.output);
+            }
+            let frame = self.inner.frame_stack.get();
             if self.instruments {
                 let ended = result.interpreter_result();
                 let end = match ended.result {
@@ -332,14 +396,13 @@ impl EvmTr for Observed {
     }
 }
 
-/// The call tree node for a starting call.
-fn opened(input: &FrameInput, depth: u32, machine: &Machine) -> Option<CallNode> {
+/// The call tree node for a starting call. It has the calldata if `has_room` accepts its length.
+fn opened(input: &FrameInput, depth: u32, machine: &Machine, has_room: impl Fn(usize) -> bool) -> Option<CallNode> {
     let kind = kind(input)?;
     let (caller, target, code, value, input) = match input {
         FrameInput::Call(call) => {
             let input = call.input.as_bytes(machine);
-            let has_room = machine.chain.recorder.observation.calls.has_room_for(input.len());
-            let input = if has_room { input.to_vec().into() } else { Bytes::new() };
+            let input = if has_room(input.len()) { input.to_vec().into() } else { Bytes::new() };
             (call.caller, call.target_address, call.bytecode_address, call.value.get(), input)
         }
         FrameInput::Create(create) => (create.caller(), Address::ZERO, Address::ZERO, create.value(), Bytes::new()),

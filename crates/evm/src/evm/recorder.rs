@@ -283,6 +283,10 @@ impl Recorder {
         self.push_frame(entered.map_or(self.program, |id| id.0), CallKind::Static, depth, None);
     }
 
+    pub(super) fn is_in_fork(&self) -> bool {
+        self.forks > 0
+    }
+
     pub(super) fn join(&mut self) {
         self.forks -= 1;
         if let Some(frame) = self.frames.pop() {

@@ -172,6 +172,14 @@ impl Snapshot {
         })
     }
 
+    /// Like [`slot`](Self::slot), but `None` where that would ask a forked chain.
+    pub(super) fn known_slot(&self, address: Address, slot: U256) -> Option<U256> {
+        let account = self.accounts.get(&address);
+        let is_forked = self.forked_block().is_some() && account.is_none_or(|account| account.is_forked);
+        let stored = account.and_then(|account| account.storage.get(&slot).copied());
+        if is_forked { stored } else { Some(stored.unwrap_or_default()) }
+    }
+
     /// The nonzero values in an account's storage, in no particular order.
     pub fn words(&self, address: Address) -> impl Iterator<Item = U256> {
         self.storage_of(address).map(|(_, word)| word).filter(|word| !word.is_zero())

@@ -256,6 +256,23 @@ impl Bytecode {
         }
         code.into()
     }
+
+    /// The addresses of the libraries that a deployed copy of the code is linked to, by file and name.
+    #[doc(hidden)]
+    pub fn libraries_in(&self, code: &[u8]) -> BTreeMap<(String, String), Address> {
+        let links = self.links.iter().filter_map(|link| {
+            let address = Address::from_slice(code.get(link.offset..link.offset + 20)?);
+            Some(((link.file.clone(), link.library.clone()), address))
+        });
+        links.collect()
+    }
+
+    /// The constructor's arguments, if `init_code` starts with this creation code.
+    #[doc(hidden)]
+    pub fn arguments_in<'a>(&self, init_code: &'a [u8]) -> Option<&'a [u8]> {
+        let (code, arguments) = init_code.split_at_checked(self.code.len())?;
+        (self.linked(&self.libraries_in(code)) == *code).then_some(arguments)
+    }
 }
 
 /// The position of a library's address in bytecode.

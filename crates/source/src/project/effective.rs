@@ -38,7 +38,19 @@ impl Project {
         if self.layout == Layout::Plain {
             options.metadata.insert("bytecodeHash".to_owned(), "none".into());
         }
+        if self.profiles.is_unoptimized {
+            options.optimizer = Some(false);
+            options.via_ir = None;
+        }
         options
+    }
+
+    /// The project with the optimizer and via-IR off in every profile.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn unoptimized(mut self) -> Self {
+        self.profiles.is_unoptimized = true;
+        self
     }
 
     fn options_of(&self, profile: ProfileId) -> CodeOptions {

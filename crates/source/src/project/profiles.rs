@@ -50,6 +50,8 @@ pub(super) struct CompilerProfiles {
     pub(super) restrictions: Vec<Restriction>,
     /// Hardhat's `overrides`, by source name. Their settings replace the main ones.
     pub(super) overrides: BTreeMap<String, (ProfileId, Option<VersionReq>)>,
+    /// Whether the optimizer and via-IR are off, whatever the settings say.
+    pub(super) is_unoptimized: bool,
 }
 
 /// Constraints on the settings for some files and their importers.

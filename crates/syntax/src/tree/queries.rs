@@ -168,6 +168,23 @@ impl<'a> Tree<'a> {
             || matches!(kind, "Return" | "Break" | "Continue" | "Throw" | "InlineAssembly")
     }
 
+    /// Whether a debugger stops at it: a simple statement of Solidity or Yul, or the expression that steers a compound one.
+    pub fn is_step(self) -> bool {
+        match self.kind() {
+            "ExpressionStatement" | "VariableDeclarationStatement" | "EmitStatement" | "RevertStatement" => true,
+            "Return" | "Break" | "Continue" | "Throw" => true,
+            "YulAssignment" | "YulVariableDeclaration" | "YulExpressionStatement" => true,
+            "YulBreak" | "YulContinue" | "YulLeave" => true,
+            // Assembly has no tree before solc 0.6.
+            "InlineAssembly" => !self.child("AST").exists(),
+            _ => match self.parent().kind() {
+                "Conditional" => false,
+                "YulSwitch" => self.key() == "expression",
+                _ => matches!(self.key(), "condition" | "externalCall"),
+            },
+        }
+    }
+
     pub fn is_block(self) -> bool {
         matches!(self.kind(), "Block" | "UncheckedBlock")
     }
@@ -292,7 +309,8 @@ impl<'a> Tree<'a> {
     }
 }
 
-fn without_locations(ty: &str) -> String {
+/// The name of a type without its data locations.
+pub fn without_locations(ty: &str) -> String {
     let locations = [" storage pointer", " storage ref", " storage", " memory", " calldata"];
     locations.iter().fold(ty.to_owned(), |ty, location| ty.replace(location, ""))
 }

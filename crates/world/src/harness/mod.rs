@@ -4,6 +4,7 @@
 
 mod checkpoints;
 mod created;
+mod libraries;
 mod members;
 mod payload_formats;
 mod provenance;

@@ -7,10 +7,10 @@ use super::{
 };
 use alloy_primitives::{U256, U512, keccak256};
 use bellwether_source::compile::{
-    Build, Contract, ContractId, Declarations, DeclaredContract, SourceId, SourceRange, StructDeclaration,
+    Build, Contract, ContractId, Declarations, DeclaredContract, SourceId, SourceRange, Span, StructDeclaration,
     VariableDeclaration,
 };
-use bellwether_syntax::natspec_tag;
+use bellwether_syntax::{natspec_tag, tree::without_locations};
 use std::collections::{BTreeMap, BTreeSet};
 
 const RENAMED_FROM: &str = "@custom:oz-renamed-from";
@@ -85,6 +85,23 @@ impl Layout {
             return None;
         }
         reader.finish(Self { fields, ..Self::default() }).map(|layout| layout.with_renamed_members(build))
+    }
+
+    /// The layout of one variable at slot 0, for showing its value: a user-defined value type is its underlying type. `ty` is the
+    /// compiler's name of its type in `source`. `None` if a type is not understood.
+    #[doc(hidden)]
+    pub fn of_variable(build: &Build, source: SourceId, ty: &str) -> Option<Self> {
+        let mut reader = Reader::of(build, &build.nearest_imports(source));
+        reader.definitions.unwraps_aliases = true;
+        let variable = VariableDeclaration {
+            name: String::new(),
+            ty: without_locations(ty),
+            span: Span::default(),
+            renamed_from: None,
+            retyped_from: None,
+        };
+        let fields = reader.place([(source, &variable)].into_iter(), U512::ZERO, 0)?;
+        reader.finish(Self { fields, ..Self::default() })
     }
 
     /// The transient storage layout of a contract, in declaration order. `None` if a type is not understood.

@@ -36,6 +36,8 @@ pub enum Type {
 pub(super) struct Definitions<'a> {
     enums: BTreeMap<&'a str, &'a [String]>,
     value_types: BTreeMap<&'a str, &'a str>,
+    /// Whether a user-defined value type is read as its underlying type.
+    pub(super) unwraps_aliases: bool,
 }
 
 impl<'a> Definitions<'a> {
@@ -76,6 +78,7 @@ impl<'a> Definitions<'a> {
             _ if matches!(name, "bytes" | "string") => Some(Type::Bytes(name.to_owned())),
             _ => match value_bytes(name) {
                 Some(bytes) => Some(Type::Value(name.to_owned(), bytes)),
+                None if self.unwraps_aliases => self.read(self.value_types.get(name)?),
                 None => Some(Type::Alias(value_bytes(self.value_types.get(name)?)?)),
             },
         }

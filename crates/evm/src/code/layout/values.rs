@@ -89,7 +89,8 @@ impl Layout {
     }
 
     /// The number of slots of a type; one for a type that can be packed.
-    pub(crate) fn slots_of(&self, ty: &Type) -> Option<U256> {
+    #[doc(hidden)]
+    pub fn slots_of(&self, ty: &Type) -> Option<U256> {
         match ty {
             Type::Struct(name) => Some(self.members(name).last()?.end.div_ceil(U512::from(32)).saturating_to()),
             Type::Array(item, Some(length)) => match item.packed_bytes() {

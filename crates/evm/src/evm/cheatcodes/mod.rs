@@ -60,7 +60,7 @@ pub use document::document;
 pub(super) use error::MissingCheatcode;
 pub(super) use error::revert;
 pub use interface::interface;
-pub(super) use step::run as run_stepwise;
+pub(super) use step::inspect as inspect_instruction;
 pub use table::with_secrets;
 pub use table::{FAMILIES, all};
 pub(super) use transaction::begin;

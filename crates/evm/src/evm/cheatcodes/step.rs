@@ -1,46 +1,29 @@
-//! Single-steps a frame while a cheatcode needs to inspect each instruction. Other frames run at full speed.
+//! The work of the cheatcodes that inspect each instruction. While none of them is active, frames run at full speed.
 
 use super::{arbitrary, safe_memory, state_diff};
 use crate::evm::{cheatcode_state::Cheats, hooks::Machine};
 use alloy_primitives::U256;
 use revm::{
     bytecode::opcode as op,
-    handler::instructions::EthInstructions,
     interpreter::{
         InstructionResult, Interpreter, InterpreterAction,
-        interpreter::EthInterpreter,
-        interpreter_types::{Jumps, LoopControl, MemoryTr},
+        interpreter_types::{Jumps, MemoryTr},
     },
 };
 use std::sync::Arc;
 
-/// Runs a frame until it makes a call or ends. `depth` is the depth of its subcalls.
-pub(in crate::evm) fn run(
+/// Inspects the next instruction of a frame, and returns the action that ends the frame if a cheatcode forbids it. `depth` is the
+/// depth of the frame's subcalls.
+pub(in crate::evm) fn inspect(
     machine: &mut Machine,
     frame: &mut Interpreter,
-    instructions: &EthInstructions<EthInterpreter, Machine>,
     depth: usize,
-) -> InterpreterAction {
-    loop {
-        if let Some(mut cheats) = machine.chain.cheats.take() {
-            before(machine, &mut cheats, frame, depth);
-            let violation = cheats.safe_memory.get(&depth).and_then(|ranges| safe_memory::violation(frame, ranges));
-            machine.chain.cheats = Some(cheats);
-            if let Some(message) = violation {
-                return InterpreterAction::new_return(
-                    InstructionResult::Revert,
-                    message.into_bytes().into(),
-                    frame.gas,
-                );
-            }
-        }
-        if let Err(result) = frame.step(instructions.instruction_table(), instructions.gas_table(), machine) {
-            if frame.bytecode.action().is_none() {
-                frame.halt(result);
-            }
-            return frame.take_next_action();
-        }
-    }
+) -> Option<InterpreterAction> {
+    let mut cheats = machine.chain.cheats.take()?;
+    before(machine, &mut cheats, frame, depth);
+    let violation = cheats.safe_memory.get(&depth).and_then(|ranges| safe_memory::violation(frame, ranges));
+    machine.chain.cheats = Some(cheats);
+    Some(InterpreterAction::new_return(InstructionResult::Revert, violation?.into_bytes().into(), frame.gas))
 }
 
 fn before(machine: &mut Machine, cheats: &mut Cheats, frame: &mut Interpreter, depth: usize) {

@@ -3,12 +3,14 @@
 use super::Executor;
 use crate::{
     code::ProgramId,
-    evm::{cheatcode_state::Artifacts, creation::Substitute, instrument, instruments::Instruments, switch},
+    evm::{
+        cheatcode_state::Artifacts, creation::Substitute, instrument, instruments::Instruments, switch, tracer::Tracer,
+    },
 };
 use alloy_primitives::Address;
 use bellwether_source::compile::ContractId;
 use revm::context::BlockEnv;
-use std::sync::Arc;
+use std::{cell::RefCell, rc::Rc, sync::Arc};
 
 impl Executor {
     /// Chooses this contract where several contracts of the build have the same code.
@@ -134,6 +136,12 @@ impl Executor {
         let recorder = &mut self.evm.inner.ctx.chain.recorder;
         recorder.detailed = detailed;
         recorder.observation.calls.keep_events(detailed);
+    }
+
+    /// Shows all calls and instructions to a tracer.
+    #[doc(hidden)]
+    pub fn set_tracer(&mut self, tracer: Rc<RefCell<dyn Tracer>>) {
+        self.evm.tracer = Some(tracer);
     }
 
     /// Enables or disables light runs. Their observation lists each edge once, and compares its condition with zero.
