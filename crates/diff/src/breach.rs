@@ -4,18 +4,17 @@
 use super::{
     builds::{BuildPair, Reached},
     change::{BrokenRule, Change, ChangeKind},
-    confirm::Group,
+    confirm::{Group, new_change},
     edits::EditId,
     rules::{ContractRules, RuleId},
 };
 use bellwether_evm::evm::{Snapshot, Status};
-use bellwether_finding::{Assertion, BEHAVIOUR, ignored_at, summarise};
+use bellwether_finding::Assertion;
 use bellwether_oracle::experiment::Law;
 use bellwether_rules::{Cells, ObservedCall, Reader, Rule};
-use bellwether_source::project::Level;
 use bellwether_world::{
     harness::Harness,
-    input::{CallId, InstanceId, Sequence},
+    input::{CallId, Sequence},
 };
 use std::sync::Arc;
 
@@ -39,9 +38,9 @@ pub(super) struct Replayer<'a> {
 struct Broken {
     /// The edits that the last call ran, or else the latest call that ran any.
     edits: Vec<EditId>,
-    values: Vec<String>,
-    /// What a test asserts of the rule, and of the new behaviour.
-    assertions: [Vec<Assertion>; 2],
+    call: ObservedCall,
+    /// The state after it.
+    state: Snapshot,
 }
 
 /// The same sequence on the baseline.
@@ -75,7 +74,7 @@ impl Breach {
 impl Replayer<'_> {
     /// Whether the last call breaks the rule on the current build.
     pub(super) fn shows(&mut self, breach: Breach, sequence: &Sequence) -> bool {
-        breach.admits(self, sequence) && self.on_current_build(breach, sequence).is_some()
+        breach.admits(self, sequence) && self.on_current_build(breach, sequence, |_, _| ()).is_some()
     }
 
     /// The change, if the sequence breaks the rule on the current build alone. A rule that it breaks on both is refuted.
@@ -83,7 +82,12 @@ impl Replayer<'_> {
         if !breach.admits(self, sequence) {
             return None;
         }
-        let Broken { edits, values, mut assertions } = self.on_current_build(breach, sequence)?;
+        let Self { builds, harness, rules, .. } = *self;
+        let [_, rule] = &rules.rules[breach.rule];
+        let (edits, values, mut assertions) = self.on_current_build(breach, sequence, |reader, broken| {
+            let values = rule.describe(reader, &broken.call);
+            (broken.edits, values, assertions(rule, reader, &broken.call, &broken.state, harness))
+        })?;
         let (old_values, update) = match self.on_baseline(breach, sequence) {
             OnBaseline::Kept { values, update } => (values, update),
             OnBaseline::Broken => {
@@ -92,8 +96,6 @@ impl Replayer<'_> {
             }
             OnBaseline::NotComparable => return None,
         };
-        let Self { builds, harness, rules, .. } = *self;
-        let [_, rule] = &rules.rules[breach.rule];
         let [_, terms] = &rules.terms;
         let last = sequence.transactions.last();
         let is_new = last.is_some_and(|last| builds.calls_new_function(harness, last));
@@ -110,38 +112,31 @@ impl Replayer<'_> {
         };
 
         let function = last.map_or("constructor", |last| &harness.calls.function(last.call).name).to_owned();
-        let instance = last.map_or(InstanceId::MAIN, |last| last.call.target);
         let group = Group { edit: *edits.first()?, kind: ChangeKind::BrokenRule, function: Some(function.clone()) };
-        let edit = builds.edits[group.edit].clone();
-        let ignored = ignored_at(&edit.source, edit.changed, BEHAVIOUR);
         let text = rule.text(terms);
         let message = match rule.own_update(terms) {
             Some(variable) => format!("`{function}` no longer updates `{variable}`, as it did at {}", rules.base),
             None => format!("`{function}` breaks {text}, which held at {}", rules.base),
         };
         let change = Change {
-            id: format!("{}:{}:{function}:{}", edit.source.name, edit.name(), group.kind.name()),
-            kind: group.kind,
-            level: if ignored.is_none() { Level::Warning } else { Level::Hint },
             message,
-            contract: harness.calls.instance(instance).contract.clone(),
-            story: summarise(harness, sequence),
-            harness: harness.clone(),
-            is_indirect: false,
             rule: Some(BrokenRule { text, annotation: rule.annotation(terms), id: breach.rule }),
             after: values,
-            sequence: sequence.clone(),
-            ignored,
-            edit,
             edits,
-            function,
             before,
             assertions,
+            ..new_change(builds, harness, &group, sequence, sequence.len() - 1)
         };
         Some((group, change))
     }
 
-    fn on_current_build(&mut self, breach: Breach, sequence: &Sequence) -> Option<Broken> {
+    /// Calls `describe` if the last call breaks the rule.
+    fn on_current_build<T>(
+        &mut self,
+        breach: Breach,
+        sequence: &Sequence,
+        describe: impl FnOnce(&mut Reader<'_>, Broken) -> T,
+    ) -> Option<T> {
         let Self { builds, harness, rules, .. } = *self;
         let [_, rule] = &rules.rules[breach.rule];
         let mut cells = Cells::default();
@@ -166,8 +161,7 @@ impl Replayer<'_> {
         if !ends_in_edit && calls.iter().flatten().any(breaks_any) {
             return None;
         }
-        let values = rule.describe(&reader, &last);
-        Some(Broken { edits, values, assertions: assertions(rule, &mut reader, &last, &state, harness) })
+        Some(describe(&mut reader, Broken { edits, call: last, state }))
     }
 
     fn on_baseline(&mut self, breach: Breach, sequence: &Sequence) -> OnBaseline {

@@ -170,6 +170,11 @@ impl BuildPair {
         entered.into_iter().chain(global).collect()
     }
 
+    pub(super) fn is_edited_function(&self, (source, span): SourceRange) -> bool {
+        let mut functions = self.edits.iter().filter(|edit| !edit.function.is_empty());
+        functions.any(|edit| edit.place.0 == source && edit.place.1.contains(span))
+    }
+
     /// Whether a transaction calls a function that the baseline lacks.
     pub(super) fn calls_new_function(&self, harness: &Harness, transaction: &Transaction) -> bool {
         let replaced = harness.contract_of(transaction.call.target).and_then(|id| self.baseline.contracts.get(&id));

@@ -175,20 +175,21 @@ impl Change {
         } else if self.assertions[0] == self.assertions[1] {
             "the last call differs only in variables that have moved"
         } else {
-            let (word, lines) = if version == Version::Before { ("old", &self.before) } else { ("new", &self.after) };
-            let (name, expected) = match self.rule.as_ref().filter(|_| version == Version::Before) {
-                Some(rule) => {
-                    (format!("test_{}_keepsRule", self.function), format!("{} keeps {}", self.function, rule.text))
-                }
-                None => (
-                    format!("test_{}_{word}_behaviour", self.function),
-                    format!("{} {}", self.function, lines.join("; ")),
-                ),
-            };
             let assertions = &self.assertions[version as usize];
-            return pinning_test((&self.harness, &self.sequence), (name, expected), assertions, project, existing);
+            let naming = self.test_name_and_expectation(version);
+            return pinning_test((&self.harness, &self.sequence), naming, assertions, project, existing);
         };
         Err(RegressionError::NotVisible { why })
+    }
+
+    fn test_name_and_expectation(&self, version: Version) -> (String, String) {
+        let function = &self.function;
+        let (name, expected) = match (version, &self.rule) {
+            (Version::Before, Some(rule)) => ("keepsRule", format!("keeps {}", rule.text)),
+            (Version::Before, None) => ("old_behaviour", self.before.join("; ")),
+            (Version::After, _) => ("new_behaviour", self.after.join("; ")),
+        };
+        (format!("test_{function}_{name}"), format!("{function} {expected}"))
     }
 
     /// Compiles a test from [`Change::pin`] and runs it on the current code, in Bellwether's EVM. Writes nothing into

@@ -1,6 +1,7 @@
 //! Turns a difference that the search saw into a [`Change`], by a replay from a fresh deployment of each build.
 
 use super::{
+    builds::BuildPair,
     cause::differing_call,
     change::{Change, ChangeKind},
     edits::EditId,
@@ -103,34 +104,55 @@ pub(super) fn confirm(lockstep: &mut Lockstep<'_>, group: &Group, sequence: &Seq
     let because = cause.as_ref().map(|[_, now]| format!(", because `{}`", now.replace('`', "'"))).unwrap_or_default();
     described.extend(cause.map(|sides| sides.map(|line| vec![line])));
     let [before, after] = [0, 1].map(|side| described.iter().flat_map(|it| it[side].clone()).collect::<Vec<_>>());
+    let change = new_change(lockstep.builds, harness, group, sequence, at);
+    let difference = message(group.kind, before.first()?, after.first()?)?;
+    Some(Change {
+        message: format!("`{}` {difference}{because}", change.function),
+        edits: steps[at].edits.clone(),
+        assertions: comparison.assertions(&last.kinds),
+        before,
+        after,
+        ..change
+    })
+}
+
+/// The change that step number `at` of a sequence shows, without the behaviour of either build.
+pub(super) fn new_change(
+    builds: &BuildPair,
+    harness: &Arc<Harness>,
+    group: &Group,
+    sequence: &Sequence,
+    at: usize,
+) -> Change {
     let (instance, function) = callee(harness, action(sequence, at));
-    let edit = lockstep.builds.edits[group.edit].clone();
+    let edit = builds.edits[group.edit].clone();
     let ignored = ignored_at(&edit.source, edit.changed, BEHAVIOUR);
     // A wrapper has no access control.
     let is_risky = group.kind <= ChangeKind::AssetGain && !harness.build.is_wrapper(harness.contract);
-    Some(Change {
+    Change {
         id: format!("{}:{}:{function}:{}", edit.source.name, edit.name(), group.kind.name()),
         kind: group.kind,
         level: if is_risky && ignored.is_none() { Level::Warning } else { Level::Hint },
-        message: format!("`{function}` {}{because}", message(group.kind, before.first()?, after.first()?)),
         contract: harness.calls.instance(instance).contract.clone(),
         story: summarise(harness, sequence),
         sequence: sequence.clone(),
         harness: harness.clone(),
-        edits: steps[at].edits.clone(),
         is_indirect: group.function.is_none(),
-        assertions: comparison.assertions(&last.kinds),
-        rule: None,
         ignored,
         edit,
         function,
-        before,
-        after,
-    })
+        message: String::new(),
+        before: Vec::new(),
+        after: Vec::new(),
+        edits: Vec::new(),
+        assertions: Default::default(),
+        rule: None,
+    }
 }
 
-/// The part of a message after the function's name, given the first line of each side.
-fn message(kind: ChangeKind, before: &str, after: &str) -> String {
+/// The part of a message after the function's name, given the first line of each side. `None` for a broken rule, which no
+/// comparison of two calls shows.
+fn message(kind: ChangeKind, before: &str, after: &str) -> Option<String> {
     let [before, after] = [before, after].map(|line| {
         let object = ["reverts with ", "returns ", "emits "].iter().find_map(|verb| line.strip_prefix(verb));
         match object.unwrap_or(line) {
@@ -138,8 +160,9 @@ fn message(kind: ChangeKind, before: &str, after: &str) -> String {
             code => format!("`{}`", code.replace('`', "'")),
         }
     });
-    match kind {
-        ChangeKind::BrokenRule | ChangeKind::AccessOpened => {
+    Some(match kind {
+        ChangeKind::BrokenRule => return None,
+        ChangeKind::AccessOpened => {
             format!("now succeeds for anyone; for unprivileged accounts it reverted with {before}")
         }
         ChangeKind::AssetGain => format!("now benefits an unprivileged account: {after}, was {before}"),
@@ -150,5 +173,5 @@ fn message(kind: ChangeKind, before: &str, after: &str) -> String {
         ChangeKind::Storage => format!("now leaves {after} where it left {before}"),
         ChangeKind::Events => format!("now emits {after} where it emitted {before}"),
         ChangeKind::RevertReason => format!("now reverts with {after} where it reverted with {before}"),
-    }
+    })
 }

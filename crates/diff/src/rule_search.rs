@@ -4,6 +4,7 @@
 use super::{
     breach::{Breach, Replayer},
     builds::{BuildPair, Reached},
+    change::Change,
     report::Diff,
     rules::ContractRules,
 };
@@ -14,7 +15,7 @@ use bellwether_fork::{
     fork::reads::{self, OnMiss},
 };
 use bellwether_oracle::experiment::Access;
-use bellwether_rules::{Observer, Reader, Step, Trial};
+use bellwether_rules::{Observer, Reader, Step, TURN_GAS, Trial};
 use bellwether_search::corpus::Shared;
 use bellwether_world::{
     harness::Harness,
@@ -26,8 +27,6 @@ use std::{
 };
 
 // These limits are heuristics.
-/// The gas of one turn.
-const TURN_GAS: u64 = 20_000_000;
 /// The gas after which a search ends, which also bounds its memory.
 const MAX_GAS: u64 = 6_000_000_000;
 /// The most replays that try to confirm one breach.
@@ -42,7 +41,7 @@ pub struct RuleSearch {
     breaches: Breaches,
     shrinking: Option<(Breach, Shrinker)>,
     /// The examples of the diff that the trial has been given.
-    examples: Vec<Sequence>,
+    examples: Vec<Arc<Change>>,
     /// Turns since the last change.
     pub stale_turns: u64,
 }
@@ -84,8 +83,8 @@ impl RuleSearch {
             Shared::State(state) => state.sequence(),
         });
         let (at_edit, others): (Vec<_>, Vec<_>) = sequences.partition(|sequence| {
-            let name = sequence.transactions.last().map(|last| &self.harness.calls.function(last.call).name);
-            self.diff.builds.edits.iter().any(|edit| Some(&edit.function) == name)
+            let definition = sequence.transactions.last().and_then(|last| self.harness.definition(last.call));
+            definition.is_some_and(|definition| self.diff.builds.is_edited_function(definition))
         });
         self.trial.add_urgent(at_edit);
         self.trial.add(others);
@@ -94,12 +93,15 @@ impl RuleSearch {
 
     /// The calls on which the two builds differ are the most likely to break a rule.
     fn take_examples(&mut self) {
-        for example in self.diff.examples().iter().filter(|example| example.harness.key() == self.harness.key()) {
-            let sequence = Adaptation::between(&example.harness.calls, &self.harness.calls).sequence(&example.sequence);
-            if !self.examples.contains(&sequence) {
-                self.examples.push(sequence.clone());
-                self.trial.add_urgent([sequence]);
+        for example in self.diff.examples() {
+            if self.examples.iter().any(|known| Arc::ptr_eq(known, &example)) {
+                continue;
             }
+            if example.harness.key() == self.harness.key() {
+                let adaptation = Adaptation::between(&example.harness.calls, &self.harness.calls);
+                self.trial.add_urgent([adaptation.sequence(&example.sequence)]);
+            }
+            self.examples.push(example);
         }
     }
 

@@ -10,7 +10,7 @@ use crate::{
     rule::{Form, Rule},
     rule_set::RuleSet,
     terms::{TermId, Terms},
-    trial::{Observer, Step, Trial},
+    trial::{Observer, Step, TURN_GAS, Trial},
 };
 use bellwether_fork::fork::reads::{self, OnMiss};
 use bellwether_search::tuning::overrides::rule_effort;
@@ -25,8 +25,6 @@ use std::{
 // These limits are heuristics.
 /// The gas for the trials in all worlds of a contract.
 const GAS: u64 = 900_000_000;
-/// The gas between two questions whether to go on.
-const TURN_GAS: u64 = 20_000_000;
 /// The most comparisons that are proposed.
 const MAX_COMPARISONS: usize = 20_000;
 /// The most changed terms of all calls from which they are proposed. Beyond that, the calls are sampled.

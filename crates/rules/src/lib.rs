@@ -36,5 +36,5 @@ pub use self::{
     rule_set::RuleSet,
     suggest::{Suggestion, Suggestions},
     terms::Terms,
-    trial::{Observer, Step, Trial},
+    trial::{Observer, Step, TURN_GAS, Trial},
 };

@@ -28,6 +28,8 @@ use std::{
 };
 
 // These limits are heuristics.
+/// The gas of one turn, after which a trial can be paused.
+pub const TURN_GAS: u64 = 20_000_000;
 /// The most replayed states that are kept, so that a common prefix runs once.
 const MAX_STATES: usize = 3_000;
 /// The most sequences that wait for their replay.
