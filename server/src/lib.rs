@@ -6,6 +6,7 @@ mod baseline;
 mod check;
 mod completions;
 mod corpus;
+mod dap;
 mod deadline;
 mod diff;
 mod doctor;
@@ -46,6 +47,8 @@ struct Cli {
 enum Command {
     /// Run the language server on standard input and output
     Lsp(lsp::Arguments),
+    /// Run the debug adapter on standard input and output
+    Dap(dap::Arguments),
     /// Check that your edits since the last commit break nothing
     Check(check::Arguments),
     /// Mark a change that fails the check as intended
@@ -78,6 +81,7 @@ enum Command {
 pub fn run() -> ExitCode {
     let result = match Cli::parse().command {
         Command::Lsp(arguments) => lsp::run(&arguments),
+        Command::Dap(arguments) => dap::run(&arguments),
         Command::Check(arguments) => check::run(&arguments),
         Command::Accept(arguments) => accept::run(&arguments),
         Command::Fuzz(arguments) => fuzz::run(&arguments),

@@ -76,14 +76,24 @@ pub(crate) fn located(finding: &Path, project: Option<&Path>, trusted: bool) -> 
 pub(crate) struct Replayed {
     saved: Saved,
     result: Checked<(), Finding>,
-    harness: Arc<Harness>,
-    sequence: Sequence,
+    pub(crate) harness: Arc<Harness>,
+    pub(crate) sequence: Sequence,
     pub(crate) project: Project,
 }
 
 impl Replayed {
     pub(crate) fn of(file: &Path, project: Option<&Path>, trusted: bool, fork: &ForkArguments) -> Result<Self> {
-        let saved = read(file)?;
+        Self::of_saved(read(file)?, file, project, trusted, fork)
+    }
+
+    /// `file` names the finding in errors.
+    pub(crate) fn of_saved(
+        saved: Saved,
+        file: &Path,
+        project: Option<&Path>,
+        trusted: bool,
+        fork: &ForkArguments,
+    ) -> Result<Self> {
         let mut project = project_of(&saved, file, project, trusted)?;
         fork.configure(&mut project);
         let (replayed, missing) = with_missing_state(|| Self::on(project, saved, file, trusted));
@@ -107,7 +117,7 @@ impl Replayed {
     fn on(project: Project, saved: Saved, file: &Path, trusted: bool) -> Result<Self> {
         trust::print_warnings(&project);
         let cache = cache_folder(&project);
-        let build = Arc::new(Compiler::new(&cache, &project.root, trusted).build(&project));
+        let build = Arc::new(Compiler::new(&cache, &project.root, trusted).build_linked(&project));
         if let Some(file) = saved.files().find(|file| build.failed.contains(*file)) {
             let why = build.diagnostics.first().map_or("", |diagnostic| diagnostic.message.as_str());
             bail!("{file} does not compile: {why}; fix it and replay again");

@@ -8,11 +8,14 @@ use bellwether_oracle::{
     oracle::{ComparedWord, Grounds, StatedComparison, StatedSides, Violation},
     witness::operands::operands,
 };
-use bellwether_source::compile::{Contract, SourceId, SourceRange};
+use bellwether_source::compile::{Build, Contract, SourceId, SourceRange};
 use bellwether_syntax::BinaryComparison;
 use bellwether_world::{
     harness::Harness,
-    input::{brief::short, print::on_one_line},
+    input::{
+        brief::short,
+        print::{Names, on_one_line},
+    },
 };
 use std::cmp::Ordering;
 
@@ -112,19 +115,22 @@ impl Compared {
     pub fn of_branch(harness: &Harness, condition: SourceRange, branch: &Branch, holds: bool) -> Option<Self> {
         let words = operands(&harness.build, condition, branch.operator, [branch.left, branch.right], holds)?;
         let contract = harness.build.contract(harness.programs.get(branch.program).contract);
-        Self::of(harness, condition, words, holds, || may_swap_operands(contract))
+        Self::of(&harness.build, &|address| name(harness, address), condition, words, holds, || {
+            may_swap_operands(contract)
+        })
     }
 
-    fn of(
-        harness: &Harness,
+    pub(super) fn of(
+        build: &Build,
+        names: Names<'_>,
         condition: SourceRange,
         words: [ComparedWord; 2],
         holds: bool,
         may_be_swapped: impl Fn() -> bool,
     ) -> Option<Self> {
-        let comparison = harness.build.semantics().comparison(condition)?;
+        let comparison = build.semantics().comparison(condition)?;
         let BinaryComparison { left, operator, right, compares_accounts, .. } = comparison;
-        let side = |word| if compares_accounts { account(harness, word) } else { side(word) };
+        let side = |word| if compares_accounts { account(names, word) } else { side(word) };
         match orders(comparison, words, holds, may_be_swapped)[..] {
             [] => None,
             [[first, second]] => {
@@ -139,7 +145,7 @@ impl Compared {
 /// The comparison in a condition with the result `holds`; empty if the order of its operands is uncertain.
 fn sides_of(harness: &Harness, condition: SourceRange, words: [ComparedWord; 2], holds: bool) -> Comparison {
     let may_be_swapped = || contracts_with_code_of(harness, condition.0).any(may_swap_operands);
-    match Compared::of(harness, condition, words, holds, may_be_swapped) {
+    match Compared::of(&harness.build, &|address| name(harness, address), condition, words, holds, may_be_swapped) {
         Some(Compared::Sides(sides, operator)) => Comparison { values: sides.into(), operator: Some(operator) },
         Some(Compared::Words(_)) | None => Comparison::default(),
     }
@@ -157,9 +163,9 @@ fn contracts_with_code_of(harness: &Harness, source: SourceId) -> impl Iterator<
 }
 
 /// Formats an address operand, by name if possible.
-fn account(harness: &Harness, side: ComparedWord) -> String {
+fn account(names: Names<'_>, side: ComparedWord) -> String {
     let address = Address::from_word(side.word.into());
-    name(harness, address).unwrap_or_else(|| address.to_string())
+    names(address).unwrap_or_else(|| address.to_string())
 }
 
 /// Formats an operand in decimal, or in hex if it looks like a hash.

@@ -265,6 +265,7 @@ fn describe_as_it_is(
         passed: lines_of(harness, &replay.last_blocks),
         blocks: replay.blocks,
         line_values: Arc::default(),
+        cause: Arc::default(),
         shrunk: false,
         story,
         turning_point,

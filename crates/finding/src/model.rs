@@ -3,8 +3,8 @@
 use super::{
     compared::Comparison,
     ignore::{self, Ignored},
-    line_values::{LineValues, line_values},
     story::Story,
+    trace_values::{CauseLine, LineValues},
     turning_point::TurningPoint,
 };
 use bellwether_evm::{code::Line, evm::BlockSet};
@@ -91,6 +91,8 @@ pub struct Finding {
     pub blocks: BlockSet,
     /// The values on the lines that it ran, computed on first use.
     pub line_values: Arc<OnceLock<Vec<LineValues>>>,
+    /// Its cause, computed on first use.
+    pub cause: Arc<OnceLock<Vec<CauseLine>>>,
     /// Whether shrinking has finished: until then a shorter sequence may follow, under the same id.
     pub shrunk: bool,
     /// The sequence in readable form.
@@ -224,14 +226,6 @@ impl Finding {
             self.because
         );
         Self { most: self.most.max(Level::Information), because, ..self }
-    }
-
-    /// The values on the lines that its last call ran. The first use replays the sequence.
-    pub fn line_values(&self) -> &[LineValues] {
-        self.line_values.get_or_init(|| match self.sequence.transactions.is_empty() {
-            true => Vec::new(),
-            false => line_values(&self.harness, &self.sequence),
-        })
     }
 
     /// The title and the calls that reproduce it.

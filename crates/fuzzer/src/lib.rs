@@ -23,7 +23,7 @@ pub mod work;
 
 pub use bellwether_rules::Explored;
 pub use bellwether_search::corpus::Share;
-pub use coverage::never_succeeded::NeverSucceeded;
+pub use coverage::never_succeeded::{FurthestCall, NeverSucceeded};
 pub use coverage::survey::{
     AlwaysReverted, BlockState, ContractSurvey, FileSurvey, FunctionSurvey, ProgramSurvey, Survey, file_surveys,
 };

@@ -45,7 +45,7 @@ use bellwether_campaign::Campaign;
 use bellwether_diff::DiffReport;
 use bellwether_finding::{Finding, ignore_mistakes, patterns};
 use bellwether_fuzzer::{
-    Callers, Event, NeverSucceeded, TestVerdict,
+    Callers, Event, FurthestCall, NeverSucceeded, TestVerdict,
     verdict::{Skip, SkipKind, Verdict, summary},
 };
 use bellwether_mutate::{Results, WrittenTests};
@@ -102,6 +102,8 @@ pub struct Report {
     reach: Option<reach::Reach>,
     /// The state-changing functions that never succeeded, by project, file and contract.
     never_succeeded: BTreeMap<[String; 3], Vec<NeverSucceeded>>,
+    /// The call that got furthest in each of them.
+    furthest_calls: BTreeMap<[String; 3], Vec<FurthestCall>>,
     /// The verdicts on tests, by project, file and contract.
     tests: BTreeMap<[String; 3], Vec<TestVerdict>>,
     /// The verdict on each fuzzed contract apart from its findings, by project, file and contract.
@@ -198,6 +200,7 @@ impl Report {
             replayed: 0,
             reach: None,
             never_succeeded: BTreeMap::new(),
+            furthest_calls: BTreeMap::new(),
             tests: BTreeMap::new(),
             verdicts: BTreeMap::new(),
             annotations: BTreeMap::new(),
@@ -291,6 +294,7 @@ impl Report {
             self.unchecked_functions.insert(key.clone(), survey.unchecked_functions());
             let failures = findings.iter().filter(|finding| survey.fails_with(finding));
             self.failures.insert(key.clone(), failures.map(|finding| finding.id.clone()).collect());
+            self.furthest_calls.insert(key.clone(), survey.furthest_calls);
             self.never_succeeded.insert(key, survey.never_succeeded);
         }
         for of_contract in tests.list.chunk_by(|one, next| one.contract == next.contract) {

@@ -10,14 +10,16 @@ use super::{
     verdicts::TestCounts,
 };
 use bellwether_finding::Discovery;
-use bellwether_fuzzer::TargetState;
-use bellwether_oracle::witness::SkipKind;
+use bellwether_fuzzer::{FurthestCall, TargetState};
+use bellwether_oracle::witness::{Skip, SkipKind};
 use bellwether_source::project::Level;
 use bellwether_syntax::LineIndex;
 use std::fmt::Write;
 
 /// The most characters of a headline that lists the calls. The calls follow it anyway.
 const MAX_HEADLINE: usize = 100;
+/// The most functions of a contract whose furthest call is replayed.
+const MAX_EXPLAINED: usize = 10;
 
 /// Whether the text uses ANSI colours.
 #[derive(Clone, Copy)]
@@ -184,6 +186,9 @@ fn finding(text: &mut String, paint: Paint, ReportedFinding { project, finding, 
     if let Some((file, line)) = finding.dependency_line() {
         let _ = writeln!(text, "   = fails in {file}:{line}");
     }
+    for line in finding.cause() {
+        let _ = writeln!(text, "   = {}", line.to_string().replace('`', ""));
+    }
     text.push_str(&finding.layouts_as_text().unwrap_or_else(|| finding.summary().to_text()));
     let _ = writeln!(text, "  {}", finding.because);
     let found = format!("{}; id {}", discovered(finding.discovery), finding.id);
@@ -220,12 +225,30 @@ fn contract(text: &mut String, paint: Paint, report: &Report, contract: &Contrac
     let _ = writeln!(text, "{}", parts.join(" · "));
     // The annotations are listed anyway.
     if let Some(doubt) = report.doubt(contract).filter(|skip| skip.kind != SkipKind::Annotation) {
-        let _ = writeln!(text, "  {}: {doubt}", doubt.label);
+        let calls = report.furthest_calls.get(&contract.key()).map_or(&[][..], Vec::as_slice);
+        text.push_str(&doubt_with_causes(&doubt, calls, report.is_verbose));
     }
     text.push_str(&ReportedAnnotation::to_text(report.annotations(contract)));
     if report.targeted && contract.not_fuzzed.is_none() {
         let _ = writeln!(text, "  {}", targets(contract));
     }
+}
+
+/// Why a contract has no verdict, and where the functions that never succeeded revert. A revert with a reason explains itself.
+fn doubt_with_causes(doubt: &Skip, calls: &[FurthestCall], is_verbose: bool) -> String {
+    let explained = calls.iter().filter(|call| is_verbose || !call.has_reason()).take(MAX_EXPLAINED);
+    let explained = Vec::from_iter(explained.filter(|call| is_verbose || call.cause().is_past_guards));
+    let needs_no_setup =
+        !calls.is_empty() && explained.iter().filter(|call| call.cause().is_own_fault).count() == calls.len();
+    let remedy =
+        if doubt.needs_setup && needs_no_setup { "fix the code, since no setup can help" } else { doubt.remedy };
+    let mut text = format!("  {}: {}\n", doubt.label, Skip { remedy, ..doubt.clone() });
+    for call in explained {
+        let Some((first, others)) = call.cause().lines.split_first() else { continue };
+        let _ = writeln!(text, "    the furthest call of `{}` {first}", call.function);
+        text.extend(others.iter().map(|line| format!("      {line}\n")));
+    }
+    text
 }
 
 /// A problem with its file.

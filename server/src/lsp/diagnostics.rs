@@ -4,7 +4,7 @@ use super::{
     behaviour,
     client::capabilities::Capabilities,
     documents::{Documents, TrackedRange},
-    mutants, pages,
+    edit_marks, mutants, pages,
     project::{
         FuzzedProject,
         build::{BuildFailure, Compiled},
@@ -115,6 +115,7 @@ impl DiagnosticsContext<'_> {
         let mut diagnostics: Vec<Diagnostic> =
             findings.filter_map(|pattern| self.of_finding(results, pattern)).collect();
         diagnostics.extend(behaviour::shown(results, self.documents, path).iter().map(behaviour::Shown::diagnostic));
+        diagnostics.extend(edit_marks::of_file(results, self.documents, path));
         diagnostics.extend(mutants::missed(results, self.documents, path).iter().map(mutants::Missed::diagnostic));
         let targets = by_file.targets.into_iter().flat_map(|targets| targets.unreached_in(path));
         diagnostics.extend(targets.filter_map(|unreached| self.of_target(results, path, &unreached)));
@@ -204,7 +205,9 @@ impl DiagnosticsContext<'_> {
             steps.chain(copies.iter().filter_map(|copy| self.related_copy(results, copy))).collect()
         };
         // Inside a hover the diagnostic comes first, so include the cause and the fix in it.
-        let details = finding.comparison.told().into_iter().chain(finding.fix().map(|fix| format!("Fix: {fix}")));
+        let cause = finding.known_cause().unwrap_or_default().iter().map(ToString::to_string);
+        let details =
+            finding.comparison.told().into_iter().chain(cause).chain(finding.fix().map(|fix| format!("Fix: {fix}")));
         let details = details.filter(|_| self.is_beside_hover).map(|line| format!("\n{}", line.replace('`', "")));
         Some(Diagnostic {
             severity: Some(severity_of(finding.level)),

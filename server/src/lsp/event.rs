@@ -2,6 +2,7 @@
 //! state. Read-only requests are not events: they are answered from a view.
 
 use super::{
+    chosen_run::ChosenRun,
     client::command::Control,
     focus_tracker::ActiveEditor,
     project::{
@@ -10,7 +11,10 @@ use super::{
     },
 };
 use serde_json::Value;
-use std::{path::PathBuf, sync::mpsc::Sender};
+use std::{
+    path::PathBuf,
+    sync::{Arc, mpsc::Sender},
+};
 use tokio::sync::oneshot;
 use tower_lsp_server::{
     jsonrpc,
@@ -51,6 +55,8 @@ pub(super) enum ServerEvent {
     Discovered { folder: PathBuf, roots: Vec<PathBuf> },
     /// The tests of the project with this root were recorded.
     Recorded(PathBuf),
+    /// The causes of some failures have been found.
+    Explained { has_panicked: bool },
     /// A compiler download finished or failed.
     Fetched,
     /// Records arrived from other machines.
@@ -103,6 +109,8 @@ pub(super) enum ClientMessage {
     },
     /// Settings from `workspace/didChangeConfiguration`.
     Configured(Value),
+    /// The run through a line that the user has asked for.
+    RunChosen(Arc<ChosenRun>),
     Control {
         control: Control,
         reply: Reply<Option<Value>>,

@@ -13,21 +13,28 @@ pub(super) struct HintRefresh {
     /// For each finding: its id, whether all values are shown, and whether it is shrunk.
     known: BTreeSet<(String, bool, bool)>,
     seen: Vec<Arc<Results>>,
+    /// Whether the hints have changed for another reason than the findings.
+    is_invalid: bool,
     throttle: Throttle,
 }
 
 impl HintRefresh {
     /// Whether to request a refresh now.
     pub(super) fn poll(&mut self, now: Instant, results: Vec<Arc<Results>>) -> bool {
-        if !are_same(&self.seen, &results) {
-            self.throttle.set_pending(shown(&results) != self.known);
+        if self.is_invalid || !are_same(&self.seen, &results) {
+            self.throttle.set_pending(self.is_invalid || shown(&results) != self.known);
             self.seen = results;
         }
         let is_due = self.throttle.poll(now);
         if is_due {
             self.known = shown(&self.seen);
+            self.is_invalid = false;
         }
         is_due
+    }
+
+    pub(super) fn invalidate(&mut self) {
+        self.is_invalid = true;
     }
 
     /// The time of the next pending refresh, if any.

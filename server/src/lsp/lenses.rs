@@ -1,6 +1,7 @@
 //! Code lenses that show verdicts and coverage above contracts, functions, tests and annotations.
 //! `requests/code_lens.rs` positions them, and `lens_refresh.rs` requests refreshes.
 
+mod calm;
 mod lens;
 mod settling;
 mod words;
@@ -15,6 +16,8 @@ use super::{
 use bellwether_finding::Finding;
 use bellwether_fuzzer::{ContractSurvey, FunctionSurvey, verdict::Test};
 use bellwether_source::compile::{Source, Span};
+use calm::Calm;
+pub(super) use calm::PENDING;
 pub(super) use lens::{Lens, head};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -31,6 +34,10 @@ pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>>
     let (measured, is_stale) = results.measured_in(path);
     let earlier = results.earlier_measurements().map(|it| verdicts(results, it, path));
     let verdicts = earlier.fold(verdicts(results, measured, path), settling::keep_earlier);
+    if results.is_calm() {
+        let scores = scores(results, path);
+        return not_fuzzed(results, path).chain(verdicts.into_iter().filter_map(calmed)).chain(scores).collect();
+    }
     let edits = results.behaviour.iter().flat_map(|it| &it.1.edits).filter(|it| it.edit.source.path == path);
     let edits = edits.filter(|edit| !edit.is_only_new()).map(|edit| {
         Lens::above(
@@ -40,16 +47,28 @@ pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>>
             words::of_edit(&edit.explanation()),
         )
     });
-    let scores = super::mutants::scores(results, path).into_iter();
-    let scores = scores.map(|(source, function, title)| Lens::above(source, function, title, words::SCORE.to_owned()));
     // Edit summaries go last: they are long and would push the verdict off screen.
-    let lenses = not_fuzzed(results, path).chain(verdicts).chain(scores).chain(edits);
+    let lenses = not_fuzzed(results, path).chain(verdicts).chain(scores(results, path)).chain(edits);
     lenses.map(|lens| Lens { is_stale: is_stale || lens.is_stale, ..lens }).collect()
+}
+
+/// A lens with its calm title. Only a result of this build keeps its check mark.
+fn calmed(lens: Lens<'_>) -> Option<Lens<'_>> {
+    let title = lens.calm_title.clone()?;
+    let title = if lens.is_stale && title.starts_with('✓') { PENDING.to_owned() } else { title };
+    Some(Lens { title, is_stale: false, explanation: format!("{}. {}", lens.title, lens.explanation), ..lens })
+}
+
+/// The lenses with the results of mutation testing.
+fn scores<'a>(results: &'a Results, path: &'a Path) -> impl Iterator<Item = Lens<'a>> {
+    let scores = super::mutants::scores(results, path).into_iter();
+    scores.map(|(source, function, title)| Lens::above(source, function, title, words::SCORE.to_owned()))
 }
 
 /// The lenses of a file's fuzzed contracts, annotations, functions and tests in one measurement.
 fn verdicts<'a>(results: &'a Results, measured: &'a Measured, path: &'a Path) -> Vec<Lens<'a>> {
-    let file = File { path, measured, findings: results.findings().map(|finding| &**finding).collect() };
+    let calm = results.is_calm().then_some(Calm { results, measured });
+    let file = File { path, measured, calm, findings: results.findings().map(|finding| &**finding).collect() };
     let is_left_out = |contract: &ContractSurvey| {
         let harness = &contract.harness;
         let name = harness.build.qualified_name(harness.contract);
@@ -80,6 +99,7 @@ fn not_fuzzed<'a>(results: &'a Results, path: &Path) -> impl Iterator<Item = Len
 struct File<'a> {
     path: &'a Path,
     measured: &'a Measured,
+    calm: Option<Calm<'a>>,
     findings: Vec<&'a Finding>,
 }
 
@@ -108,16 +128,18 @@ impl<'a> File<'a> {
         let its = Found::of(self.findings.iter().filter(is_its).copied());
         let verdict = contract.verdict(its.serious, tests);
         let is_inconclusive = verdict.skip().is_some();
-        let is_searching =
-            contract.functions.iter().any(|function| contract.is_searching_assertion(function.definition));
-        let verdict = verdict.unless_searching(is_searching);
+        let verdict = verdict.unless_searching(contract.is_searching_check());
         let counts: TestCounts = own_tests.iter().map(|test| state(test)).collect();
         let subject = if harness.build.is_wrapper(harness.contract) { span } else { harness.compiled().span };
         let lens =
             |title| Lens { span, is_inconclusive, ..Lens::above(source, subject, title, words::explanation(&verdict)) };
         let broken = contract.functions.iter().find_map(|function| self.broken_test(contract, function));
-        let first =
-            Lens { finding: its.first.or(broken), ..lens(words::of_contract(contract, &verdict, counts, its.minor)) };
+        let calm_title = self.calm.as_ref().map(|calm| calm.of_contract(contract, &verdict));
+        let first = Lens {
+            finding: its.first.or(broken),
+            calm_title,
+            ..lens(words::of_contract(contract, &verdict, counts, its.minor))
+        };
         let never = words::never_succeeded(&contract.never_succeeded).filter(|_| its.serious == 0).map(lens);
         let proof = contract
             .assertions_hold
@@ -161,7 +183,13 @@ impl<'a> File<'a> {
             let verdict = verdict.unless_searching(contract.is_searching_assertion(function.definition));
             let title = words::of_function(function, &verdict, here.minor, &contract.evaluations(function.definition));
             let finding = here.first.or_else(|| self.broken_test(contract, function));
-            Some(Lens { finding, is_inconclusive, ..Lens::above(source, span, title, words::explanation(&verdict)) })
+            let calm_title = self.calm.as_ref().and_then(|calm| calm.of_function(contract, function, &verdict));
+            Some(Lens {
+                finding,
+                is_inconclusive,
+                calm_title,
+                ..Lens::above(source, span, title, words::explanation(&verdict))
+            })
         };
         functions.into_iter().filter_map(lens).collect()
     }
@@ -196,6 +224,7 @@ impl<'a> File<'a> {
                         subject,
                         is_inconclusive,
                         finding: found.first,
+                        calm_title: (found.serious > 0).then(|| title.clone()),
                         ..Lens::above(source, span, title, explanation)
                     },
                 );
@@ -217,7 +246,8 @@ impl<'a> File<'a> {
             let ((source, span), (title, explanation)) = (test.location(), words::of_test(test));
             let finding = test.finding().filter(|id| self.findings.iter().any(|finding| finding.id == *id));
             let (is_stale, is_inconclusive) = (test.is_stale, test.verdict.is_queued());
-            Lens { finding, is_stale, is_inconclusive, ..Lens::above(source, span, title, explanation) }
+            let calm_title = test.verdict.failure().map(|_| calm::FAILING.to_owned());
+            Lens { finding, is_stale, is_inconclusive, calm_title, ..Lens::above(source, span, title, explanation) }
         };
         placed.map(lens).collect()
     }

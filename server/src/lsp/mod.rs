@@ -13,15 +13,18 @@
 //! `lenses`, `view`, `requests/`); state changes (`state`, `event_loop`); the protocol (`server`).
 
 mod behaviour;
+mod chosen_run;
 mod client;
 mod coverage;
 mod coverage_updates;
 mod deliver;
 mod diagnostics;
 mod documents;
+mod edit_marks;
 mod event;
 mod event_loop;
 mod exchange;
+mod explainer;
 mod focus_tracker;
 mod hint_refresh;
 mod lens_refresh;
@@ -152,6 +155,7 @@ async fn serve(server: Server, stdin: DuplexStream, deliveries: Deliveries, even
     .custom_method(client::coverage::METHOD, Server::coverage)
     .custom_method(client::test_item::METHOD, Server::tests)
     .custom_method(requests::run_test::METHOD, Server::run_test)
+    .custom_method(requests::debug::METHOD, Server::debug_configuration)
     .custom_method(requests::finding::TRACE, Server::trace)
     .custom_method(requests::finding::FINDING, Server::finding)
     .finish();

@@ -12,6 +12,7 @@ mod learner;
 pub(super) mod measured;
 pub(super) mod mutation;
 pub(super) mod results;
+mod settled;
 mod stamps;
 pub(super) mod targets;
 mod test_verifier;
@@ -250,6 +251,7 @@ impl FuzzedProject {
     pub(super) fn order(&mut self, settings: &ClientSettings, paused: bool, now: Instant) {
         if let Some((generation, reason)) = self.queue.begin(now) {
             self.timeline.ordered(now);
+            self.results_mut().is_calm_by_default = settings.calm_by_default;
             // A manual request to fuzz does not outlive an edit.
             self.asked &= reason == SETTINGS_CHANGED || reason == BACKGROUND;
             self.to_confirm = self.results.awaiting_via_ir();
@@ -464,7 +466,10 @@ impl FuzzedProject {
         if !self.is_rebasing && campaign.usage().has_edit() && !campaign.is_searching_edit() {
             self.timeline.answered(Answer::Search, |_| true);
         }
+        let is_searching_edit = self.is_rebasing || campaign.is_searching_edit();
+        let is_over = !self.is_rebasing && !self.is_active();
         self.results_mut().set_measured(measured);
+        self.results_mut().set_progress(is_over, is_searching_edit);
         if !self.is_rebasing && (!self.is_active() || self.settles_at <= now) {
             self.results_mut().settle();
         }

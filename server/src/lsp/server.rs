@@ -5,9 +5,9 @@
 
 use super::{
     client::{
-        command::{Control, MUTATE, RECORD, SUGGEST, WRITE_TEST},
+        command::{Control, MUTATE, RECORD, SHOW_RUN, SUGGEST, WRITE_TEST},
         coverage::FileCoverage,
-        outbox::Outbox,
+        outbox::{Outbox, Outgoing},
         test_item::TestItems,
     },
     event::{ClientMessage, Generating, Reply, ServerEvent},
@@ -19,6 +19,7 @@ use super::{
         code_lens::code_lenses,
         completion::completions,
         coverage::{CoverageParams, coverage},
+        debug::{self, DebugParams},
         execute_command::{execute_command, write_test},
         finding::{self, FindingParams, Trace},
         hover::hover,
@@ -27,6 +28,7 @@ use super::{
         record::TestRun,
         regression_test,
         run_test::{RunTestParams, TestOutput, run_test},
+        show_run,
         suggestions::{self, Interrupt},
         test_check::TestCheck,
     },
@@ -37,6 +39,7 @@ use super::{
 use parking_lot::Mutex;
 use serde_json::Value;
 use std::sync::{
+    Arc,
     atomic::{AtomicU64, Ordering},
     mpsc::Sender,
 };
@@ -49,7 +52,8 @@ use tower_lsp_server::{
         CompletionResponse, DidChangeConfigurationParams, DidChangeTextDocumentParams, DidChangeWatchedFilesParams,
         DidChangeWorkspaceFoldersParams, DidCloseTextDocumentParams, DidOpenTextDocumentParams,
         DidSaveTextDocumentParams, DocumentDiagnosticParams, DocumentDiagnosticReportResult, ExecuteCommandParams,
-        Hover, HoverParams, InitializeParams, InitializeResult, InitializedParams, InlayHint, InlayHintParams, Uri,
+        Hover, HoverParams, InitializeParams, InitializeResult, InitializedParams, InlayHint, InlayHintParams,
+        MessageType, Uri,
     },
 };
 
@@ -113,6 +117,11 @@ impl Server {
         self.read(move |view| finding::json(view, &params)).await?.map_err(Error::invalid_params)
     }
 
+    /// `bellwether/debugConfiguration`.
+    pub(super) async fn debug_configuration(&self, params: DebugParams) -> Result<Value> {
+        self.read(move |view| debug::configuration(view, &params)).await?.map_err(Error::invalid_params)
+    }
+
     /// `bellwether/runTest`.
     pub(super) async fn run_test(&self, params: RunTestParams) -> Result<TestOutput> {
         self.read(move |view| run_test(view, &params)).await?.map_err(Error::invalid_params)
@@ -173,6 +182,15 @@ impl Server {
         let (build, found) = self.generate("Looking for annotations", search).await?.map_err(Error::invalid_params)?;
         let messages = self.read(move |view| suggestions::insert(view, &build, &found)).await?;
         messages.into_iter().for_each(|message| self.outbox.send(message));
+        Ok(())
+    }
+
+    /// Traces a run through a line, and shows its values.
+    async fn show_run(&self, arguments: Vec<Value>) -> Result<()> {
+        let find = move |view: &View| show_run::find(view, &arguments);
+        let (run, message) = self.generate("Tracing a run", find).await?.map_err(Error::invalid_params)?;
+        self.forward(ClientMessage::RunChosen(Arc::new(run)));
+        self.outbox.send(Outgoing::Show(MessageType::INFO, message));
         Ok(())
     }
 
@@ -324,6 +342,9 @@ impl LanguageServer for Server {
         if params.command == RECORD {
             return self.record(params.arguments).await.map(|()| None);
         }
+        if params.command == SHOW_RUN {
+            return self.show_run(params.arguments).await.map(|()| None);
+        }
         if params.command == WRITE_TEST {
             let (edit, check) =
                 self.read(move |view| write_test(view, &params.arguments)).await?.map_err(Error::invalid_params)?;
@@ -348,12 +369,9 @@ impl LanguageServer for Server {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::lsp::{
-        client::outbox::{Deliveries, Outgoing},
-        view::ViewSender,
-    };
+    use crate::lsp::{client::outbox::Deliveries, view::ViewSender};
     use serde_json::json;
-    use std::sync::{Arc, mpsc::Receiver};
+    use std::sync::mpsc::Receiver;
 
     /// A server without an event loop.
     fn server() -> (Server, Receiver<ServerEvent>, ViewSender, Deliveries) {

@@ -2,6 +2,7 @@
 //! time. This module depends on neither the event loop nor the request handlers, which read a [`View`].
 
 use super::{
+    chosen_run::ChosenRun,
     client::{
         capabilities::Capabilities,
         command::Control,
@@ -14,6 +15,7 @@ use super::{
     diagnostics::DiagnosticsContext,
     documents::Documents,
     event::{ClientMessage, ServerEvent},
+    explainer::Explainer,
     focus_tracker::FocusTracker,
     hint_refresh::HintRefresh,
     lens_refresh::LensRefresh,
@@ -66,6 +68,8 @@ pub(super) struct GlobalState {
     hints: HintRefresh,
     coverage: CoverageUpdates,
     tests: TestUpdates,
+    explainer: Explainer,
+    chosen_run: Option<Arc<ChosenRun>>,
     /// The time at which typing will count as paused, while the user is typing.
     pause: Option<Instant>,
     /// The progress titles of in-flight requests that may compile and run code.
@@ -95,6 +99,8 @@ impl GlobalState {
             hints: HintRefresh::default(),
             coverage: CoverageUpdates::default(),
             tests: TestUpdates::default(),
+            explainer: Explainer::default(),
+            chosen_run: None,
             pause: None,
             generating: Vec::new(),
         }
@@ -108,6 +114,8 @@ impl GlobalState {
             diagnostics_in_hover: self.projects.settings().diagnostics_in_hover,
             hovers_on_line: self.projects.settings().hovers_on_line,
             finding_commands: self.projects.settings().finding_commands,
+            debug_command: self.projects.settings().debug_command,
+            chosen_run: self.chosen_run.clone(),
             is_working: self.projects.work().is_some(),
             documents: self.documents.clone(),
             projects: self.projects.results(),
@@ -127,6 +135,10 @@ impl GlobalState {
                 }
             }
             ServerEvent::Mutate(scope) => self.projects.mutate(scope),
+            ServerEvent::Explained { has_panicked } => {
+                self.explainer.finish(has_panicked);
+                self.publisher.touch_all();
+            }
             ServerEvent::Pulled(settings) => self.pulled(&settings),
             ServerEvent::ProgressAllowed { number, allowed } => self.progress.answered(number, allowed, &self.outbox),
             ServerEvent::TrustAnswered { workspace, answer } => self.trust_answered(&workspace, answer),
@@ -157,7 +169,13 @@ impl GlobalState {
         }
         let measured = self.projects.settle(now);
         let ignored = self.projects.apply_typed_ignores(&self.documents);
-        if ignored || (measured && self.projects.iter().any(|project| project.shown_targets().is_some())) {
+        let in_diagnostics = self.projects.settings().diagnostics_in_hover;
+        let has_other_marks =
+            self.explainer.poll(self.projects.results(), &self.documents, in_diagnostics, &self.events);
+        if ignored
+            || has_other_marks
+            || (measured && self.projects.iter().any(|project| project.shown_targets().is_some()))
+        {
             self.publisher.touch_all();
         }
         measured || ignored || fuzzes_unsaved
@@ -222,6 +240,7 @@ impl GlobalState {
             ClientMessage::FilesChanged(uris) => self.files_changed(&uris),
             ClientMessage::FoldersChanged { added, removed } => self.folders_changed(&added, &removed),
             ClientMessage::Configured(settings) => self.configure(&settings, true),
+            ClientMessage::RunChosen(run) => self.choose_run(Some(run)),
             ClientMessage::Control { control, reply } => {
                 self.control(control);
                 let _ = reply.send(Ok(None));
@@ -393,7 +412,13 @@ impl GlobalState {
             Control::ShowTargets => self.toggle_targets(),
             Control::AcceptBehaviour => self.projects.accept_behaviour(true),
             Control::UndoAcceptance => self.projects.accept_behaviour(false),
+            Control::HideRun => self.choose_run(None),
         }
+    }
+
+    fn choose_run(&mut self, run: Option<Arc<ChosenRun>>) {
+        self.chosen_run = run;
+        self.hints.invalidate();
     }
 
     /// Shows or hides targets. If there are none to show, a message explains why.
@@ -480,6 +505,9 @@ impl GlobalState {
             self.publisher.touch_all();
         }
         if is_build {
+            if self.chosen_run.is_some() && self.view(0).current_run().is_none() {
+                self.choose_run(None);
+            }
             self.respell();
             self.ask_for_trust(id);
             for words in self.projects.newly_unanswered() {

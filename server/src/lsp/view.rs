@@ -10,7 +10,8 @@
 //! - **A view keeps nothing running.** It holds plain data, without threads or campaigns.
 
 use super::{
-    client::capabilities::Capabilities, documents::Documents, project::results::Results, spelling, uri::path_of,
+    chosen_run::ChosenRun, client::capabilities::Capabilities, documents::Documents, project::results::Results,
+    spelling, uri::path_of,
 };
 use std::{path::PathBuf, sync::Arc};
 use tokio::sync::watch;
@@ -27,6 +28,10 @@ pub(super) struct View {
     pub(super) diagnostics_in_hover: bool,
     /// Whether the client has commands that show a finding's trace and copy it.
     pub(super) finding_commands: bool,
+    /// Whether the client has a command that starts the debugger.
+    pub(super) debug_command: bool,
+    /// The run through a line that the user has asked for.
+    pub(super) chosen_run: Option<Arc<ChosenRun>>,
     /// Whether a hover anywhere on a finding's line shows it.
     pub(super) hovers_on_line: bool,
     /// Whether a project is being compiled or deployed.
@@ -38,6 +43,12 @@ pub(super) struct View {
 }
 
 impl View {
+    /// The chosen run, unless a save has changed its code.
+    pub(super) fn current_run(&self) -> Option<&ChosenRun> {
+        let mut builds = self.projects.iter().filter_map(|results| results.compiled.as_ref());
+        self.chosen_run.as_deref().filter(|run| builds.any(|compiled| run.is_current(&compiled.build)))
+    }
+
     /// The path that documents and results use for the client's file; `None` if the URI is not a file's.
     pub(super) fn path(&self, uri: &Uri) -> Option<PathBuf> {
         let path = path_of(uri)?;

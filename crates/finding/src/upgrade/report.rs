@@ -56,6 +56,7 @@ pub(super) fn finding(
         passed: Vec::new(),
         blocks: Default::default(),
         line_values: Arc::default(),
+        cause: Arc::default(),
         shrunk: true,
         summary,
         call_site: None,

@@ -5,6 +5,7 @@ pub(super) mod explored;
 pub(super) mod never_succeeded;
 mod obstacles;
 pub(crate) mod outlines;
+mod runs_through;
 pub mod survey;
 mod unreached;
 pub mod variables;

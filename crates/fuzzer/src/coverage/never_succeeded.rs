@@ -1,13 +1,20 @@
 //! State-changing functions that reverted on every fuzzed call. The code after the revert is untested, so the contract
 //! gets no check mark. A function that is disabled on purpose has no such code.
 
-use crate::session::{Session, call_records::MANY_CALLS, successes::Successes, worlds::Worlds};
-use bellwether_evm::code::Stage;
+use crate::session::{
+    Session,
+    call_records::{FailedCall, MANY_CALLS},
+    successes::Successes,
+    worlds::Worlds,
+};
+use bellwether_evm::{code::Stage, evm::selectors::PANIC};
+use bellwether_finding::RevertCause;
+use bellwether_source::compile::SourceRange;
 use bellwether_world::{
-    harness::HarnessKind,
+    harness::{Harness, HarnessKind},
     input::{CallId, Function, FunctionKind, SetupStep},
 };
-use std::fmt;
+use std::{fmt, sync::Arc};
 
 /// A state-changing function whose every call reverted, in all worlds of its contract.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,6 +37,43 @@ impl fmt::Display for NeverSucceeded {
     }
 }
 
+/// The call that got furthest in a function that has never succeeded.
+#[derive(Debug, Clone)]
+pub struct FurthestCall {
+    pub function: String,
+    pub harness: Arc<Harness>,
+    pub definition: Option<SourceRange>,
+    call: Arc<FailedCall>,
+}
+
+impl FurthestCall {
+    /// Why it reverts. The first use replays it.
+    pub fn cause(&self) -> &RevertCause {
+        self.call.cause.get_or_init(|| RevertCause::of(&self.harness, &self.call.sequence))
+    }
+
+    /// The cause, if it has been asked for.
+    pub fn known_cause(&self) -> Option<&RevertCause> {
+        self.call.cause.get()
+    }
+
+    /// Whether it reverts with a message or a custom error, as a guard does.
+    pub fn has_reason(&self) -> bool {
+        let output = &self.call.outcome.output;
+        !output.is_empty() && !output.starts_with(&PANIC)
+    }
+}
+
+/// The state-changing functions without a successful call.
+#[derive(Default)]
+pub(super) struct Unsucceeded {
+    /// Those that have reverted many times.
+    pub(super) never: Vec<NeverSucceeded>,
+    pub(super) furthest_calls: Vec<FurthestCall>,
+    /// The names of those with too few calls to decide.
+    pub(super) untried: Vec<String>,
+}
+
 impl Worlds<'_> {
     /// The selectors of the functions that succeed in a setup and have not after it, as an initializer does.
     pub(super) fn only_in_setup(&self, successes: &Successes) -> Vec<Option<[u8; 4]>> {
@@ -49,9 +93,8 @@ impl Worlds<'_> {
         all.filter(|selector| !has_succeeded_later(*selector)).map(Some).collect()
     }
 
-    /// The state-changing functions without a successful call. Returns the functions that reverted many times, and the
-    /// names of functions with too few calls to decide. `successes` covers all sessions.
-    pub(super) fn unsucceeded(&self, successes: &Successes) -> (Vec<NeverSucceeded>, Vec<String>) {
+    /// `successes` covers all sessions.
+    pub(super) fn unsucceeded(&self, successes: &Successes) -> Unsucceeded {
         let harness = &self.first().harness;
         let program = harness.programs.id(harness.contract, Stage::Runtime);
         let semantics = harness.build.semantics();
@@ -68,35 +111,43 @@ impl Worlds<'_> {
                 && !function.selector.is_some_and(has_returned)
                 && !harness.definition(call).is_some_and(|definition| semantics.is_disabled(definition))
         };
-        let (mut never, mut untried) = (Vec::new(), Vec::new());
+        let mut found = Unsucceeded::default();
         let functions = harness.interface().functions.iter().filter(|_| harness.kind() != HarnessKind::Test);
         for function in functions.filter(is_open) {
             let reverts = self.sessions().iter().map(|session| session.reverts_of(&function.signature));
             let Some(reverts) = reverts.collect::<Option<Vec<_>>>() else { continue };
             let is_sure = reverts.iter().map(|(calls, _)| calls).sum::<u64>() >= MANY_CALLS;
-            match reverts.into_iter().find_map(|(_, revert)| revert).filter(|_| is_sure) {
-                Some(revert) => never.push(NeverSucceeded { function: function.name.clone(), revert }),
-                None => untried.push(function.name.clone()),
-            }
+            let mut calls =
+                self.sessions().iter().zip(reverts).filter_map(|(session, (_, call))| Some((session, call?)));
+            let Some((session, call)) = calls.next().filter(|_| is_sure) else {
+                found.untried.push(function.name.clone());
+                continue;
+            };
+            let harness = session.harness.clone();
+            let definition = call.sequence.transactions.last().and_then(|last| harness.definition(last.call));
+            found.never.push(NeverSucceeded {
+                function: function.name.clone(),
+                revert: session.describe_outcome(&call.outcome),
+            });
+            found.furthest_calls.push(FurthestCall { function: function.name.clone(), harness, definition, call });
         }
         // Overloads.
-        never.dedup();
-        untried.dedup();
-        (never, untried)
+        found.never.dedup();
+        found.untried.dedup();
+        found
     }
 }
 
 impl Session {
     /// The call count and furthest revert of a function of the main instance. `None` if any call succeeded, including
     /// in the setup.
-    fn reverts_of(&self, signature: &str) -> Option<(u64, Option<String>)> {
+    fn reverts_of(&self, signature: &str) -> Option<(u64, Option<Arc<FailedCall>>)> {
         let call = CallId::main(self.harness.interface().by_signature(signature)?.id);
         if self.harness.setup.steps().iter().any(|step| matches!(step, SetupStep::Call(it) if it.call == call)) {
             return None;
         }
         let records = self.call_records();
         let Some(record) = records.0.get(&call) else { return Some((0, None)) };
-        (record.succeeded == 0)
-            .then(|| (record.calls, record.furthest.as_ref().map(|(_, outcome)| self.describe_outcome(outcome))))
+        (record.succeeded == 0).then(|| (record.calls, record.furthest.clone()))
     }
 }

@@ -4,7 +4,7 @@
 
 use super::{
     assertions,
-    never_succeeded::NeverSucceeded,
+    never_succeeded::{FurthestCall, NeverSucceeded, Unsucceeded},
     outlines,
     variables::{CheckedVariables, IdleWrites, Unchanged},
 };
@@ -75,6 +75,8 @@ pub struct ContractSurvey {
     pub functions: Vec<FunctionSurvey>,
     /// The state-changing functions whose every call reverted.
     pub never_succeeded: Vec<NeverSucceeded>,
+    /// The call that got furthest in each of them.
+    pub furthest_calls: Vec<FurthestCall>,
     /// The names of its state-changing functions that have not succeeded yet, after few calls.
     pub(crate) untried: Vec<String>,
     /// Whether its runtime code ran at all.
@@ -412,7 +414,7 @@ impl Worlds<'_> {
             }
         }
         let is_entered = programs[&runtime].blocks.contains(&BlockState::Reached);
-        let (never_succeeded, mut untried) = self.unsucceeded(successes);
+        let Unsucceeded { never: never_succeeded, furthest_calls, mut untried } = self.unsucceeded(successes);
         if !is_entered && self.executions() >= MANY_CALLS {
             // Its address has other code, so more calls would not help.
             untried.clear();
@@ -435,6 +437,7 @@ impl Worlds<'_> {
             given_up: self.given_up(),
             branches: edges(runtime, harness.programs.get(runtime).source_jumps(&harness.build)),
             never_succeeded,
+            furthest_calls,
             untried,
             is_entered,
             passed,

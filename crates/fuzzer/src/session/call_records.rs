@@ -5,12 +5,13 @@ use bellwether_evm::{
     code::ProgramId,
     evm::{BlockSet, Executor, NEEDS_VALIDATION, Observation, Outcome, Status},
 };
+use bellwether_finding::RevertCause;
 use bellwether_fork::fork::Missing;
 use bellwether_oracle::{oracle::Violation, witness::Skip};
 use bellwether_world::input::{CallId, PropertyKind, Sequence};
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::Arc,
+    sync::{Arc, OnceLock},
 };
 
 /// The calls of a function that must revert before it is reported as always reverting. Heuristic.
@@ -67,10 +68,21 @@ pub struct CallRecord {
     pub(crate) reverted_at: Option<(ProgramId, u32)>,
     /// Whether any call reverted after a branch other than `reverted_at`.
     pub(crate) reverted_elsewhere: bool,
-    /// The block count and outcome of the reverting call that got furthest.
-    pub(crate) furthest: Option<(usize, Outcome)>,
+    /// The reverting call that got furthest.
+    pub(crate) furthest: Option<Arc<FailedCall>>,
     /// The largest number returned, with the calls that lead to it.
     pub(crate) best: Option<(I256, Sequence)>,
+}
+
+/// A call that has reverted.
+#[derive(Debug)]
+pub(crate) struct FailedCall {
+    /// The basic blocks that it entered.
+    blocks: usize,
+    pub(crate) outcome: Outcome,
+    pub(crate) sequence: Sequence,
+    /// Why it reverts, once that has been asked.
+    pub(crate) cause: OnceLock<RevertCause>,
 }
 
 impl CallRecord {
@@ -83,10 +95,8 @@ impl CallRecord {
             .or_else(|| (self.dropped > self.calls).then(|| SCATTERED.to_owned()))
     }
 
-    fn keep_if_furthest(&mut self, blocks: usize, outcome: &Outcome) {
-        if self.furthest.as_ref().is_none_or(|(most, _)| blocks > *most) {
-            self.furthest = Some((blocks, outcome.clone()));
-        }
+    fn is_furthest(&self, blocks: usize) -> bool {
+        self.furthest.as_ref().is_none_or(|furthest| blocks > furthest.blocks)
     }
 
     /// The first call's outcome, if there were at least `many` calls and none succeeded.
@@ -139,7 +149,12 @@ impl CallRecords {
             record.unsupported = Some(NEEDS_VALIDATION.to_owned());
         }
         if outcome.status != Status::Success && record.succeeded == 0 {
-            record.keep_if_furthest(observation.blocks.len(), outcome);
+            let blocks = observation.blocks.len();
+            if record.is_furthest(blocks) {
+                let failed =
+                    FailedCall { blocks, outcome: outcome.clone(), sequence: sequence(), cause: OnceLock::new() };
+                record.furthest = Some(Arc::new(failed));
+            }
             let last = observation.branches.iter().rfind(|branch| branch.in_source);
             let place = last.map(|branch| (branch.program, branch.pc));
             if record.reverted.is_none() {
@@ -241,8 +256,8 @@ impl CallRecords {
             record.entered_blocks.merge(&other.entered_blocks);
             record.passing_blocks.merge(&other.passing_blocks);
             record.unsupported = record.unsupported.take().or(other.unsupported);
-            if let Some((blocks, outcome)) = &other.furthest {
-                record.keep_if_furthest(*blocks, outcome);
+            if other.furthest.as_ref().is_some_and(|furthest| record.is_furthest(furthest.blocks)) {
+                record.furthest = other.furthest;
             }
             if record.reverted.is_none() {
                 record.reverted = other.reverted;

@@ -292,8 +292,8 @@ impl Results<'_> {
             return Some(not_run("it failed, but a replay did not confirm the failure"));
         }
         let must_succeed = !kind.is_some_and(PropertyKind::is_of_failure);
-        if let Some((_, outcome)) = record.furthest.as_ref().filter(|_| record.succeeded == 0 && must_succeed) {
-            let ending = session.describe_outcome(outcome);
+        if let Some(furthest) = record.furthest.as_ref().filter(|_| record.succeeded == 0 && must_succeed) {
+            let ending = session.describe_outcome(&furthest.outcome);
             return Some(not_run(match calls.is_symbolic_test(test) {
                 true => format!(
                     "every input reverted, the furthest with {ending}; allow more `--executions` or `--seconds`"

@@ -23,6 +23,15 @@ impl ContractSurvey {
         self.is_searching(function) && assertions.any(|node| self.is_searching((source, node.span)))
     }
 
+    /// Whether one of its assertions or annotations is new or edited, and has not had its share of the search.
+    pub fn is_searching_check(&self) -> bool {
+        if self.searched_lines.is_empty() {
+            return false;
+        }
+        self.functions.iter().any(|function| self.is_searching_assertion(function.definition))
+            || self.annotations().iter().any(|annotation| self.is_searching(annotation.range))
+    }
+
     /// How often each `assert` of a function was evaluated, among those that held. Zero if that is not known.
     pub fn evaluations(&self, (source, span): SourceRange) -> Vec<u64> {
         let inside = self.held_assertions.iter().filter(|((of, inner), _)| *of == source && span.contains(*inner));

@@ -79,7 +79,13 @@ impl Test {
             return self.first_run.as_ref().map(|(harness, sequence)| trace_of_calls(harness, sequence));
         };
         let compared = finding.comparison.told().map(|it| format!("{it}\n")).unwrap_or_default();
-        Some(format!("{}{compared}{}\n", trace_of_calls(&finding.harness, &finding.sequence), finding.because))
+        let cause = String::from_iter(finding.cause().iter().map(|line| format!("{line}\n")));
+        Some(format!("{}{compared}{cause}{}\n", trace_of_calls(&finding.harness, &finding.sequence), finding.because))
+    }
+
+    /// Its first run that `vm.assume` did not reject.
+    pub fn first_run(&self) -> Option<(&Arc<Harness>, &Sequence)> {
+        self.first_run.as_ref().map(|(harness, sequence)| (harness, &**sequence))
     }
 
     /// Whether the test passed on the newest build.

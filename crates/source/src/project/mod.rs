@@ -219,6 +219,12 @@ impl Project {
         self.extra.mutate_when_idle == Some(true)
     }
 
+    /// The `calm` setting, whose default is the client's.
+    #[doc(hidden)]
+    pub fn calm(&self) -> Option<bool> {
+        self.extra.calm
+    }
+
     /// Whether `run` is `onType`.
     #[doc(hidden)]
     pub fn runs_on_type(&self) -> bool {

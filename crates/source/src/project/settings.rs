@@ -203,13 +203,15 @@ const PROJECT: &[Setting] = &[
         such contracts get less fuzzing time, and their findings are at most `information`, \
         except for failing tests and properties and a harness's assertions."),
     setting("codeLens", SettingKind::Boolean, "true", "Show findings, coverage and skipped contracts in code lenses."),
+    setting("calm", SettingKind::Boolean, "null", "Keep lenses to contracts and to functions that are edited, failing or unreached, without counters, and \
+        mark the edit that breaks a rule. Default: on in the VS Code extension and the Neovim plugin, else off."),
     setting("diff.enabled", SettingKind::Boolean, "true", "Show how edited functions behave differently from the baseline."),
     setting("diff.base", SettingKind::Text, "\"HEAD\"", "The git revision that behaviour is compared with."),
     setting("upgrade.from", SettingKind::Text, "null", "The git revision that is deployed behind the project's proxies, or `none` if nothing is \
         deployed yet. Upgrades are checked from there. Default: `diff.base`."),
     setting("mutateWhenIdle", SettingKind::Boolean, "false", "Once fuzzing is idle, show which changes of the edited functions the tests miss. Needs `diff.enabled`."),
-    setting("inlayValues", SettingKind::Boolean, "false", "Show compared and written values as inlay hints on every line of a finding's failing \
-        call, not only on the finding's own line."),
+    setting("inlayValues", SettingKind::Boolean, "false", "Show values as inlay hints on every line of one finding's failing call, and not only \
+        on each finding's own line."),
     setting("coverage", SettingKind::Boolean, "false", "Show line coverage in the gutter: reached, not reached yet, unreachable, or run by a failing call."),
     setting("compilerDiagnostics", SettingKind::Choice(CompilerDiagnostics::NAMES), "\"errors\"", "Which of the compiler's messages to show."),
     setting("fork.url", SettingKind::Text, "null", "The fork that tests and harnesses start on: a node's URL, an alias of `[rpc_endpoints]`, or an anvil state file. `${NAME}` stands for a variable. Needs a trusted workspace."),

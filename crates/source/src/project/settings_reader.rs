@@ -224,6 +224,7 @@ impl<'a> Reader<'a> {
             "upgrade.from" => self.extra.upgrade_from = text.map(str::to_owned),
             _ if key.starts_with("fork.") => self.extra.fork.set(key, node),
             "mutateWhenIdle" => self.extra.mutate_when_idle = node.boolean(),
+            "calm" => self.extra.calm = node.boolean(),
             "inlayValues" => self.config.inlay_values = node.boolean(),
             "coverage" => self.config.coverage = node.boolean(),
             "compilerDiagnostics" => {

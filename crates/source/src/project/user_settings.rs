@@ -18,6 +18,7 @@ pub(super) struct ExtraSettings {
     /// Whether `run` is `onType`, which [`Config::run`] shows as `OnSave`.
     pub(super) on_type: Option<bool>,
     pub(super) mutate_when_idle: Option<bool>,
+    pub(super) calm: Option<bool>,
     pub(super) upgrade_from: Option<String>,
 }
 
@@ -30,6 +31,7 @@ impl ExtraSettings {
             upgrade_from: self.upgrade_from.or_else(|| weaker.upgrade_from.clone()),
             on_type: self.on_type.or(weaker.on_type),
             mutate_when_idle: self.mutate_when_idle.or(weaker.mutate_when_idle),
+            calm: self.calm.or(weaker.calm),
         }
     }
 }

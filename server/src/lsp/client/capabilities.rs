@@ -2,8 +2,8 @@
 //! else reads the raw client capabilities.
 
 use super::command::{
-    Control, EXPLAIN, IGNORE_CHANGE, MUTATE, PIN_BEHAVIOUR, RECORD, SHOW_FINDING, SHOW_TEST, SUGGEST, WRITE_IGNORE,
-    WRITE_MUTANT_TEST, WRITE_TEST,
+    Control, EXPLAIN, IGNORE_CHANGE, MUTATE, PIN_BEHAVIOUR, RECORD, SHOW_FINDING, SHOW_RUN, SHOW_TEST, SUGGEST,
+    WRITE_IGNORE, WRITE_MUTANT_TEST, WRITE_TEST,
 };
 use crate::lsp::documents::position::Encoding;
 use tower_lsp_server::ls_types::{
@@ -134,7 +134,7 @@ impl Capabilities {
             .chain(show)
             .chain(changes)
             .chain(self.code_action_literals.then_some(RECORD))
-            .chain([MUTATE])
+            .chain([MUTATE, SHOW_RUN])
             .chain(self.code_lens.then_some(EXPLAIN))
     }
 

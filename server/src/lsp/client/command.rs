@@ -40,6 +40,12 @@ pub(crate) const OPEN_TRACE: &str = "bellwether.openTrace";
 /// Client-side: copies a finding as JSON. Argument: its id.
 pub(crate) const COPY_FINDING: &str = "bellwether.copyFinding";
 
+/// Client-side: starts the debugger. Argument: the parameters of `bellwether/debugConfiguration`.
+pub(crate) const DEBUG: &str = "bellwether.debug";
+
+/// Shows the values of a run through a line. Arguments: a file and the line, from 0.
+pub(crate) const SHOW_RUN: &str = "bellwether.showRun";
+
 /// A command that changes what the server does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Control {
@@ -55,12 +61,21 @@ pub(crate) enum Control {
     AcceptBehaviour,
     /// Makes the git revision the baseline again.
     UndoAcceptance,
+    /// Hides the values of the run through a line.
+    HideRun,
 }
 
 impl Control {
     /// All control commands, in the order advertised to the client.
-    pub(crate) const ALL: [Self; 6] =
-        [Self::Pause, Self::Resume, Self::Clear, Self::ShowTargets, Self::AcceptBehaviour, Self::UndoAcceptance];
+    pub(crate) const ALL: [Self; 7] = [
+        Self::Pause,
+        Self::Resume,
+        Self::Clear,
+        Self::ShowTargets,
+        Self::AcceptBehaviour,
+        Self::UndoAcceptance,
+        Self::HideRun,
+    ];
 
     /// The command's name in the protocol.
     pub(crate) fn name(self) -> &'static str {
@@ -71,6 +86,7 @@ impl Control {
             Self::ShowTargets => "bellwether.showTargets",
             Self::AcceptBehaviour => "bellwether.acceptBehaviour",
             Self::UndoAcceptance => "bellwether.undoAcceptance",
+            Self::HideRun => "bellwether.hideRun",
         }
     }
 

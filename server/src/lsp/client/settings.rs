@@ -19,6 +19,10 @@ pub(crate) struct ClientSettings {
     pub(crate) diagnostics_in_hover: bool,
     /// Whether the client has commands that show a finding's trace and copy it.
     pub(crate) finding_commands: bool,
+    /// Whether the client has a command that starts the debugger.
+    pub(crate) debug_command: bool,
+    /// Whether `calm` is on unless the user sets it.
+    pub(crate) calm_by_default: bool,
     /// Whether a hover anywhere on a finding's line shows it.
     pub(crate) hovers_on_line: bool,
     /// Whether the client wants `bellwether/tests` notifications.
@@ -37,6 +41,8 @@ impl ClientSettings {
         let diagnostics_in_hover = take_option("diagnosticsInHover") == Some(Value::Bool(true));
         let hovers_on_line = take_option("hoverOnLine") == Some(Value::Bool(true));
         let finding_commands = take_option("findingCommands") == Some(Value::Bool(true));
+        let debug_command = take_option("debugCommand") == Some(Value::Bool(true));
+        let calm_by_default = take_option("calmByDefault") == Some(Value::Bool(true));
         let live_tests = take_option("liveTests") == Some(Value::Bool(true));
         let (user, warnings) = UserSettings::from_json(&options);
         (
@@ -45,6 +51,8 @@ impl ClientSettings {
                 trusted,
                 diagnostics_in_hover,
                 finding_commands,
+                debug_command,
+                calm_by_default,
                 hovers_on_line,
                 live_tests,
                 watches_files: false,

@@ -13,6 +13,8 @@ pub(in crate::lsp) struct Lens<'a> {
     pub(in crate::lsp) subject: Span,
     /// The displayed text.
     pub(in crate::lsp) title: String,
+    /// The text with `calm`; `None` if the lens is then left out.
+    pub(super) calm_title: Option<String>,
     /// The id of the finding that a click shows.
     pub(in crate::lsp) finding: Option<&'a str>,
     /// The message shown on click if there is no finding.
@@ -31,6 +33,7 @@ impl<'a> Lens<'a> {
             span: head(source, subject),
             subject,
             title,
+            calm_title: None,
             finding: None,
             explanation,
             is_stale: false,

@@ -46,6 +46,7 @@ impl FuzzedProject {
             ProjectEvent::Comparing { build, baseline } => {
                 if self.results.compiled.as_ref().is_some_and(|compiled| compiled.build.id == build) {
                     self.results_mut().behaviour = baseline.map(|name| Arc::new((name, DiffReport::default())));
+                    self.results_mut().earlier_behaviour = None;
                     self.update_behaviour();
                 }
             }

@@ -4,15 +4,16 @@
 use super::{
     build::{BuildFailure, Compiled},
     measured::Measured,
+    settled::Settled,
 };
 use crate::lsp::{
     client::test_item::TestCounts,
     documents::{Documents, TrackedRange},
 };
 use bellwether_campaign::IdleIgnore;
-use bellwether_diff::DiffReport;
+use bellwether_diff::{DiffReport, Edit, EditReport};
 use bellwether_finding::{Finding, Pattern, distinct, patterns};
-use bellwether_fuzzer::{Remark, Survey};
+use bellwether_fuzzer::{FurthestCall, Remark, Survey};
 use bellwether_mutate::{Mutant, Outcome};
 use bellwether_source::{
     compile::{self, Build, ContractId, Source},
@@ -60,6 +61,17 @@ pub(crate) struct Results {
     deleted: BTreeSet<PathBuf>,
     /// The name of the baseline, and how this build differs from it.
     pub(crate) behaviour: Option<Arc<(String, DiffReport)>>,
+    /// That of the build before, until this one is compared.
+    pub(super) earlier_behaviour: Option<Arc<(String, DiffReport)>>,
+    /// Whether the client wants `calm` unless the user sets it.
+    pub(super) is_calm_by_default: bool,
+    /// Whether the last save still has its share of the search.
+    is_searching_edit: bool,
+    settled: Arc<Settled>,
+    /// Whether the project has been fuzzed on an earlier build.
+    is_rebased: bool,
+    /// The ids of the findings that the first build did not have.
+    introduced: BTreeSet<String>,
     /// The mutants that were run since production code last changed, by id.
     pub(crate) mutants: Arc<BTreeMap<String, (Mutant, Outcome)>>,
     /// Contracts that are not fuzzed, by file and name.
@@ -139,6 +151,10 @@ impl Results {
     /// Clears the results of a campaign that has ended.
     pub(crate) fn forget_campaign(&mut self) {
         self.behaviour = None;
+        self.earlier_behaviour = None;
+        self.settled = Arc::default();
+        self.is_rebased = false;
+        self.introduced.clear();
         self.findings.clear();
         self.unreplayed = Arc::default();
         self.fuzzed = Arc::default();
@@ -158,7 +174,9 @@ impl Results {
         if self.earlier.len() > MAX_EARLIER {
             self.earlier.remove(MAX_EARLIER - 1);
         }
-        self.behaviour = None;
+        self.earlier_behaviour = self.behaviour.take().or(self.earlier_behaviour.take());
+        self.is_rebased |= !self.measured.survey.contracts.is_empty();
+        self.introduced.retain(|id| self.findings.contains_key(id));
         self.not_fuzzed.clear();
         self.confirmed.clear();
         self.unused_suppressions = Arc::default();
@@ -192,6 +210,54 @@ impl Results {
         if let Some(Compiled { build, project, .. }) = self.compiled.as_deref() {
             self.last_good.retain(|path, _| build.failed.contains(&project.relative(path)));
         }
+    }
+
+    /// Records how far the search was at the last measurement.
+    pub(super) fn set_progress(&mut self, is_over: bool, is_searching_edit: bool) {
+        self.is_searching_edit = is_searching_edit && !is_over;
+        if self.is_calm() {
+            Arc::make_mut(&mut self.settled).update(&self.measured.survey, is_over, is_searching_edit);
+        }
+    }
+
+    pub(crate) fn settled(&self) -> &Settled {
+        &self.settled
+    }
+
+    /// The `calm` setting.
+    pub(crate) fn is_calm(&self) -> bool {
+        self.compiled.as_ref().and_then(|compiled| compiled.project.calm()).unwrap_or(self.is_calm_by_default)
+    }
+
+    /// The edits of this build.
+    pub(crate) fn edits(&self) -> impl Iterator<Item = &Edit> {
+        self.behaviour.iter().flat_map(|behaviour| &behaviour.1.edits).map(|report| &report.edit)
+    }
+
+    /// The edits of the last build that was compared.
+    pub(crate) fn last_edits(&self) -> &[EditReport] {
+        self.behaviour.as_ref().or(self.earlier_behaviour.as_ref()).map_or(&[], |behaviour| &behaviour.1.edits)
+    }
+
+    /// The furthest calls of the edited functions that have had their search, and revert without a reason.
+    pub(crate) fn reverting_edits(&self) -> Vec<&FurthestCall> {
+        if self.is_searching_edit {
+            return Vec::new();
+        }
+        let is_edited = |call: &FurthestCall| {
+            let Some((source, span)) = call.definition else { return false };
+            let source = call.harness.build.source(source);
+            self.edits().any(|edit| {
+                edit.source.path == source.path && span.contains(edit.head) && edit.source.text == source.text
+            })
+        };
+        let calls = self.survey().contracts.iter().flat_map(|contract| &contract.furthest_calls);
+        calls.filter(|call| !call.has_reason() && is_edited(call)).collect()
+    }
+
+    /// The findings that have come with a save.
+    pub(crate) fn introduced_findings(&self) -> impl Iterator<Item = &Finding> {
+        self.findings().map(|finding| &**finding).filter(|finding| self.introduced.contains(&finding.id))
     }
 
     /// Sets whether files have changed since the last measurement.
@@ -267,6 +333,9 @@ impl Results {
 
     /// Adds a finding that was confirmed on this build. Returns whether it was known.
     pub(crate) fn found(&mut self, finding: Arc<Finding>) -> bool {
+        if self.is_rebased && !self.findings.contains_key(&finding.id) {
+            self.introduced.insert(finding.id.clone());
+        }
         self.confirmed.insert(finding.id.clone());
         self.findings.insert(finding.id.clone(), finding).is_some()
     }

@@ -4,11 +4,11 @@
 //! command.
 
 use super::{
-    annotation_actions, behaviour_actions,
+    annotation_actions, behaviour_actions, debug,
     ignore::{WrittenIgnore, ignore},
     mutant_actions,
     regression_test::{WrittenTest, checked_test, preview_test},
-    slot_actions, suggestions, world_actions,
+    show_run, slot_actions, suggestions, world_actions,
 };
 use crate::lsp::{
     client::command::{COPY_FINDING, OPEN_TRACE, SHOW_TEST, WRITE_IGNORE, WRITE_TEST},
@@ -38,7 +38,13 @@ pub(crate) fn code_actions(
         .then(|| suggestions::actions(view, path, range));
     let checks = (capabilities.code_action_literals && wants(context, &CodeActionKind::SOURCE))
         .then(|| mutant_actions::checks(view, path, range));
-    let others = [suggestions, checks].into_iter().flatten().reduce(|all, more| [all, more].concat());
+    let runs = (capabilities.code_action_literals
+        && capabilities.inlay_hint_refresh
+        && wants(context, &CodeActionKind::SOURCE))
+    .then(|| show_run::actions(view, path, range));
+    let may_debug = view.debug_command && capabilities.code_action_literals;
+    let test = (may_debug && context.only.is_none()).then(|| Vec::from_iter(debug::test_action(view, path, range)));
+    let others = [test, suggestions, runs, checks].into_iter().flatten().reduce(|all, more| [all, more].concat());
     if !(capabilities.code_action_literals || capabilities.actions_are_commands())
         || !wants(context, &CodeActionKind::QUICKFIX)
     {
@@ -67,6 +73,9 @@ pub(crate) fn code_actions(
                 actions.extend(ignore_finding(view, results, finding, &diagnostics));
                 if view.finding_commands {
                     actions.extend(own_commands(view, finding, &diagnostics));
+                }
+                if may_debug && !finding.story.steps.is_empty() {
+                    actions.push(debug::finding_action(finding));
                 }
             }
         }

@@ -24,6 +24,8 @@ pub(crate) struct Trace {
     /// The tab title: the oracle, the file and the line.
     title: String,
     text: String,
+    /// The line of the text at which the last call ends, from 0.
+    failure: usize,
     /// The folder that paths in the text are relative to.
     root: Option<Uri>,
 }
@@ -33,7 +35,8 @@ pub(crate) fn trace(view: &View, params: &FindingParams) -> Result<Trace, String
     let (_, finding, project) = find(view, &params.id)?;
     let file = finding.path.file_name().map(|name| name.to_string_lossy()).unwrap_or_default();
     let title = format!("{} in {file}:{}", finding.violation.oracle, finding.lines.line);
-    Ok(Trace { title, text: finding.trace(), root: view.documents.uri(&project.root) })
+    let (text, failure) = finding.trace_with_failure();
+    Ok(Trace { title, text, failure, root: view.documents.uri(&project.root) })
 }
 
 /// The JSON form of a finding, as `bellwether replay` reads it.

@@ -10,6 +10,7 @@ use crate::lsp::{
 };
 use bellwether_finding::{Finding, StoryStep, escape_markdown, told_setup_calls};
 use bellwether_report::counted;
+use bellwether_source::compile::{Source, Span};
 use bellwether_world::harness::{Harness, Member};
 use std::{fmt::Write, path::Path};
 use tower_lsp_server::ls_types::{Hover, HoverContents, MarkupContent, MarkupKind, Position, Range};
@@ -114,8 +115,8 @@ enum Detail {
     Beside,
 }
 
-/// Renders a finding: the compared values and the cause, the fix, the calls with their state changes, and how it was
-/// found.
+/// Renders a finding: the compared values and the cause, the calls with their state changes, the explanation and the fix, and how it
+/// was found.
 fn render(finding: &Finding, detail: Detail, markdown: bool, view: &View) -> String {
     let (Finding { what, because, .. }, contract) = (finding, finding.contract_at_fault());
     let story = finding.summary();
@@ -130,18 +131,20 @@ fn render(finding: &Finding, detail: Detail, markdown: bool, view: &View) -> Str
             false => format!("{what} ({contract}, {oracle})"),
         });
     }
-    let compared =
-        finding.comparison.told().filter(|_| detail != Detail::Beside).map(|compared| format!("{compared}. "));
-    let inside = finding.dependency_line().map(|(file, line)| format!("Fails in `{file}:{line}`. "));
-    let mut causes = view.projects.iter().flat_map(|results| results.measured().0.tests.causes());
-    let cause = causes.find(|cause| cause.tests.iter().any(|test| test.finding() == Some(&finding.id)));
-    let cause =
-        cause.filter(|it| it.function().is_some()).map(|it| format!(" The {}.", it.title())).unwrap_or_default();
-    let why = inside.unwrap_or_default() + &compared.unwrap_or_default() + because + &cause;
     let prose = |text: &str| if markdown { escape_markdown(text) } else { text.replace('`', "") };
-    parts.push(prose(&why));
-    let fix = finding.fix().filter(|_| detail != Detail::Beside);
-    parts.extend(fix.map(|fix| format!("{} {}", if markdown { "**Fix:**" } else { "Fix:" }, prose(fix))));
+    // A diagnostic beside the hover has the comparison, and the cause once that is known.
+    let has_cause = detail != Detail::Beside || finding.known_cause().is_none();
+    let compared = finding.comparison.told().filter(|_| detail != Detail::Beside).map(|compared| prose(&compared));
+    let lines = finding.cause().iter().filter(|_| has_cause).map(|line| {
+        match link_to(&line.source, line.span, &view.documents) {
+            Some(address) if markdown => {
+                format!("{}[{}](<{address}>){}", prose(&line.before), prose(&line.location()), prose(&line.after))
+            }
+            _ => prose(&line.to_string()),
+        }
+    });
+    let cause = Vec::from_iter(compared.into_iter().chain(lines));
+    parts.extend((!cause.is_empty()).then(|| cause.join(if markdown { "  \n" } else { "\n" })));
     let layouts = if markdown { finding.layouts_as_markdown() } else { finding.layouts_as_text() };
     if let Some(table) = layouts {
         parts.push(table.trim_end().to_owned());
@@ -156,6 +159,13 @@ fn render(finding: &Finding, detail: Detail, markdown: bool, view: &View) -> Str
             .to_owned(),
         );
     }
+    let inside = finding.dependency_line().map(|(file, line)| format!("Fails in `{file}:{line}`. "));
+    let mut suspects = view.projects.iter().flat_map(|results| results.measured().0.tests.causes());
+    let suspect = suspects.find(|cause| cause.tests.iter().any(|test| test.finding() == Some(&finding.id)));
+    let suspect = suspect.filter(|it| it.function().is_some()).map(|it| format!(" The {}.", it.title()));
+    parts.push(prose(&format!("{}{because}{}", inside.unwrap_or_default(), suspect.unwrap_or_default())));
+    let fix = finding.fix().filter(|_| detail != Detail::Beside);
+    parts.extend(fix.map(|fix| format!("{} {}", if markdown { "**Fix:**" } else { "Fix:" }, prose(fix))));
     let how = found(finding);
     parts.push(if markdown { format!("*{how}*") } else { how });
     parts.join("\n\n") + "\n"
@@ -166,9 +176,12 @@ fn link(finding: &Finding, step: &StoryStep, documents: &Documents) -> Option<St
     let build = &finding.harness.build;
     let (source, span) =
         step.definition.map_or_else(|| build.shown_at(finding.harness.contract), |it| build.shown_range(it));
-    let source = build.source(source);
+    link_to(build.source(source), span, documents).filter(|_| step.definition.is_some() || step.is_setup)
+}
+
+fn link_to(source: &Source, span: Span, documents: &Documents) -> Option<String> {
     let line = documents.locate(&source.path, &source.text, span, None)?.range.start.line + 1;
-    (step.definition.is_some() || step.is_setup).then_some(format!("{}#L{line}", documents.uri(&source.path)?.as_str()))
+    Some(format!("{}#L{line}", documents.uri(&source.path)?.as_str()))
 }
 
 /// How a finding was found: `Found after 41,022 transactions, 0.1 s after the build, with seed 7.` The time is omitted

@@ -1,0 +1,183 @@
+//! The cause of a failure in a few [`CauseLine`]s: where it fails and with which values, and where those values were written.
+
+use super::run::TracedRun;
+use crate::{call_site::is_installed, model::Finding, story::sender, trace_values::CauseLine};
+use bellwether_oracle::oracle::traits;
+use bellwether_source::compile::{Source, SourceRange};
+use bellwether_trace::{Callee, Failure, Frame, Replay, Write};
+use bellwether_world::{harness::Harness, input::Sequence};
+use std::{collections::BTreeSet, sync::Arc};
+
+/// The most writes that a cause names. Heuristic: with them, the calls are still on the first screen.
+const MAX_WRITES: usize = 3;
+
+/// Why the last call of a sequence reverts.
+#[derive(Debug, Clone, Default)]
+pub struct RevertCause {
+    /// Empty if it fails outside of the source.
+    pub lines: Vec<CauseLine>,
+    /// Whether it reverts in the middle of a statement, and not at a `require` or a `revert`.
+    pub is_past_guards: bool,
+    /// Whether it calls an address that the contract itself has cleared, so that no other setup can help.
+    pub is_own_fault: bool,
+}
+
+impl RevertCause {
+    /// Replays a sequence.
+    pub fn of(harness: &Harness, sequence: &Sequence) -> Self {
+        let run = TracedRun::of(Replay::new(harness, sequence), 0);
+        let failure = run.headlines.len().checked_sub(1).and_then(|last| run.trace.revert_in(last));
+        let Some(failure) = failure else { return Self::default() };
+        let statement = run.trace.step(failure.position).range;
+        let is_explicit = statement.is_none_or(|range| run.code(range).starts_with("revert"));
+        let is_cleared = |write: &Write| {
+            let given_zero = run.headlines[write.transaction].call.contains("address(0)");
+            !run.trace.transactions[write.transaction].is_setup && write.old != Some(write.new) && !given_zero
+        };
+        let last_write = failure.inputs.first().map(|id| &run.trace.writes[*id]);
+        Self {
+            lines: run.cause(&failure),
+            is_past_guards: failure.decision.is_none() && !is_explicit,
+            is_own_fault: failure.missing_code.is_some_and(|account| account.is_zero())
+                && last_write.is_some_and(is_cleared),
+        }
+    }
+}
+
+impl Finding {
+    /// What the finding's own line and comparison do not say of its cause. The first use replays the sequence.
+    pub fn cause(&self) -> &[CauseLine] {
+        self.cause.get_or_init(|| {
+            let may_fail = self.story.steps.last().is_some_and(|last| last.failed)
+                || traits(self.violation.oracle).user_check.is_some();
+            if !may_fail || self.stored.is_some() || self.witness.flipped.is_some() {
+                return Vec::new();
+            }
+            let run = TracedRun::of(Replay::new(&self.harness, &self.sequence), 0);
+            let Some(mut failure) = self.failure_in(&run) else { return Vec::new() };
+            // The turning point has been proved by a replay without that write.
+            let proved = self.turning_point.as_ref().and_then(|point| point.write);
+            failure.inputs.sort_by_key(|id| {
+                !run.trace.writes[*id].range.zip(proved).is_some_and(|(at, proved)| contains(at, proved))
+            });
+            let mut lines = run.cause(&failure);
+            let is_one_clause =
+                failure.decision.as_ref().is_none_or(|it| it.clauses.iter().all(|clause| clause.range == it.condition));
+            let is_own_line = |line: &CauseLine| {
+                line.source.path == self.path && line.source.lines.line(line.span.start) == self.lines.line
+            };
+            if failure.is_revert
+                && failure.missing_code.is_none()
+                && is_one_clause
+                && lines.first().is_some_and(is_own_line)
+            {
+                lines.remove(0);
+            }
+            lines
+        })
+    }
+
+    /// The cause, if it has been asked for.
+    pub fn known_cause(&self) -> Option<&[CauseLine]> {
+        self.cause.get().map(Vec::as_slice)
+    }
+
+    /// The step at which it fails, in a trace of its sequence on any build of the same sources.
+    pub fn failure_in(&self, run: &TracedRun<'_>) -> Option<Failure> {
+        let (source, span) = self.failing_check().unwrap_or((self.violation.place.source, self.violation.place.span));
+        let source = run.trace.build.source_at(&self.harness.build.source(source).path);
+        let revert = run.trace.revert_in(run.headlines.len().checked_sub(1)?);
+        revert.or_else(|| run.trace.failed_check((source?, span)))
+    }
+}
+
+impl TracedRun<'_> {
+    /// Where a run fails, and then the writes that led to it.
+    pub fn cause(&self, failure: &Failure) -> Vec<CauseLine> {
+        let mut lines = self.failure_lines(failure);
+        let writes = Vec::from_iter(failure.inputs.iter().map(|id| &self.trace.writes[*id]));
+        let is_of_setup = |write: &Write| self.trace.transactions[write.transaction].is_setup;
+        let has_later = writes.iter().any(|write| !is_of_setup(write));
+        let mut seen = BTreeSet::new();
+        let writes = writes.into_iter().filter(|write| !(has_later && is_of_setup(write)));
+        let writes = writes.filter(|write| seen.insert((write.address, write.slot, write.range)));
+        lines.extend(writes.filter_map(|write| self.write_line(write)).take(MAX_WRITES));
+        lines
+    }
+
+    /// The statement that reverts. If a dependency has it, also the project's statement that has led there.
+    pub(super) fn failure_lines(&self, failure: &Failure) -> Vec<CauseLine> {
+        let step = self.trace.step(failure.position);
+        let definition = step.frame.definition().map(|definition| definition.range);
+        let Some(range) = failure.decision.as_ref().map(|it| it.condition).or(step.range).or(definition) else {
+            return Vec::new();
+        };
+        if !failure.is_revert {
+            return Vec::new();
+        }
+        let own_site = sites(&step.frame, Some(range)).find(|(site, _)| !is_installed(self.source(*site)));
+        let own_site = own_site.map(|(site, _)| site).filter(|site| *site != range);
+        // An assertion of a test library says all in its message.
+        if let Some(site) = own_site.filter(|_| self.source(range).is_test || !self.is_in_production_call(&step.frame))
+        {
+            return vec![self.line("fails at ", site, format!(": `{}`", self.code(site)))];
+        }
+        let why = match (&failure.decision, failure.missing_code) {
+            (Some(decision), _) => format!(": {}", self.decision(decision)),
+            (_, Some(account)) => {
+                format!(": it calls {}, which has no code", sender(&|address| self.name(address), account))
+            }
+            _ => step.range.map(|statement| format!(": `{}`", self.code(statement))).unwrap_or_default(),
+        };
+        let called_from = own_site.map(|site| self.line("called from ", site, format!(": `{}`", self.code(site))));
+        [self.line("reverts at ", range, why)].into_iter().chain(called_from).collect()
+    }
+
+    /// Whether the call of an account around a frame is one of a contract that is not a test.
+    fn is_in_production_call(&self, frame: &Frame) -> bool {
+        let entry = frame.ancestors().take_while(|frame| frame.definition().is_some()).last();
+        entry.and_then(Frame::definition).is_none_or(|definition| !self.source(definition.range).is_test)
+    }
+
+    /// The line of production code that has made a write, or that has called the dependency or the mock which made it.
+    fn write_line(&self, write: &Write) -> Option<CauseLine> {
+        let all = || sites(&write.frame, write.range);
+        let of_production = all().find(|(site, _)| !self.source(*site).foreign);
+        let (site, frame) = of_production
+            .or_else(|| all().find(|(site, _)| !is_installed(self.source(*site))))
+            .or_else(|| all().next())?;
+        let changes = self.changes(write.transaction, (write.address, write.slot), write.old, write.new);
+        let verb = if write.old == Some(write.new) { "was set to" } else { "became" };
+        let changes =
+            Vec::from_iter(changes.iter().take(2).map(|change| format!("`{}` {verb} {}", change.name, change.after)));
+        if changes.is_empty() {
+            return None;
+        }
+        let (message, _) = frame.message()?;
+        let outer =
+            if message.parent.is_some() { self.call(message) } else { self.headlines[write.transaction].call.clone() };
+        let context = match &frame.callee {
+            Callee::Code { is_entry_point: false, .. } => format!(", in `{}`, called by `{outer}`", self.call(frame)),
+            _ => format!(", in `{outer}`"),
+        };
+        Some(self.line(&format!("{} at ", changes.join(" and ")), site, context))
+    }
+
+    fn source(&self, (source, _): SourceRange) -> &Arc<Source> {
+        self.trace.build.source(source)
+    }
+
+    fn line(&self, before: &str, range: SourceRange, after: String) -> CauseLine {
+        CauseLine { before: before.to_owned(), source: self.source(range).clone(), span: range.1, after }
+    }
+}
+
+/// The running statement of a frame and of each frame around it, the innermost first.
+fn sites(frame: &Frame, statement: Option<SourceRange>) -> impl Iterator<Item = (SourceRange, &Frame)> {
+    let callers = frame.ancestors().filter_map(|callee| Some((callee.call_site?, callee.parent.as_deref()?)));
+    statement.map(|range| (range, frame)).into_iter().chain(callers)
+}
+
+fn contains(outer: SourceRange, inner: SourceRange) -> bool {
+    outer.0 == inner.0 && outer.1.contains(inner.1)
+}

@@ -1,0 +1,9 @@
+//! Reads the variables of a paused run, and evaluates watches on them.
+
+mod inspector;
+mod operand;
+mod view_call;
+mod watch;
+
+pub use inspector::{Inspector, Variable};
+pub use operand::WatchError;

@@ -1,0 +1,89 @@
+//! Diagnostics in edited code that are neither findings nor changes of behaviour: the statement at which an edited function always
+//! reverts, and the edit that a newly broken rule runs.
+
+use super::{documents::Documents, project::results::Results};
+use bellwether_diff::Edit;
+use bellwether_evm::code::Lines;
+use bellwether_finding::{BEHAVIOUR, Finding, ignored_at};
+use bellwether_oracle::oracle::{UserCheck, traits};
+use std::path::Path;
+use tower_lsp_server::ls_types::{
+    Diagnostic, DiagnosticRelatedInformation, DiagnosticSeverity, Location, NumberOrString, Range,
+};
+
+/// The marks in a file.
+pub(super) fn of_file(results: &Results, documents: &Documents, path: &Path) -> Vec<Diagnostic> {
+    let mut marks = reverting_functions(results, documents, path);
+    if results.is_calm() {
+        marks.extend(
+            results
+                .edits()
+                .filter(|edit| edit.source.path == path)
+                .filter_map(|edit| broken_rule(results, documents, edit)),
+        );
+    }
+    marks
+}
+
+/// It is a warning only if no other setup could help.
+fn reverting_functions(results: &Results, documents: &Documents, path: &Path) -> Vec<Diagnostic> {
+    let mut marks = Vec::new();
+    for call in results.reverting_edits() {
+        let Some(cause) = call.known_cause().filter(|cause| cause.is_past_guards) else { continue };
+        let Some(here) = cause.lines.iter().find(|line| line.source.path == path) else { continue };
+        let place = documents.locate(path, &here.source.text, here.span, results.text_on_disk(path));
+        let Some(range) = place.and_then(|place| place.unedited()) else { continue };
+        if ignored_at(&here.source, here.span, BEHAVIOUR).is_some() {
+            continue;
+        }
+        let lines = Vec::from_iter(cause.lines.iter().map(ToString::to_string)).join("\n");
+        let message = format!("{} has never succeeded: past its guards, it {lines}", call.function).replace('`', "");
+        let severity = if cause.is_own_fault { DiagnosticSeverity::WARNING } else { DiagnosticSeverity::INFORMATION };
+        marks.push(mark(range, severity, message));
+    }
+    marks
+}
+
+/// A mark on an edit, if the calls that break an annotation or an invariant run it, and no earlier save had that finding.
+fn broken_rule(results: &Results, documents: &Documents, edit: &Edit) -> Option<Diagnostic> {
+    let finding = results
+        .introduced_findings()
+        .find(|finding| finding.is_serious() && is_rule(finding) && runs(finding, edit))?;
+    let path = &edit.source.path;
+    let range = documents.locate(path, &edit.source.text, edit.changed, results.text_on_disk(path))?.unedited()?;
+    let rule = results.locate(finding, documents)?.unedited()?;
+    let location = Location::new(documents.uri(&finding.path)?, rule);
+    let message = format!("since this edit: {} ({}:{})", finding.what, finding.file, finding.lines.line);
+    let related = DiagnosticRelatedInformation { location, message: finding.told(" → ") };
+    Some(Diagnostic { related_information: Some(vec![related]), ..mark(range, DiagnosticSeverity::WARNING, message) })
+}
+
+fn is_rule(finding: &Finding) -> bool {
+    let property = finding.sequence.transactions.last().and_then(|last| finding.harness.calls.property(last.call));
+    traits(finding.violation.oracle).user_check == Some(UserCheck::Annotation)
+        || property.is_some_and(|kind| kind.holds_in_all_states())
+}
+
+fn runs(finding: &Finding, edit: &Edit) -> bool {
+    let build = &finding.harness.build;
+    let source = build.source_at(&edit.source.path).filter(|id| build.source(*id).text == edit.source.text);
+    let Some(source) = source.filter(|_| !edit.function.is_empty()) else { return false };
+    let lines = Lines::of(build, &finding.harness.programs);
+    let wanted = [edit.changed, edit.head].map(|span| (source, edit.source.lines.line(span.start)));
+    finding
+        .blocks
+        .iter()
+        .any(|(program, block)| lines.of_block(program, block).iter().any(|line| wanted.contains(line)))
+}
+
+fn mark(range: Range, severity: DiagnosticSeverity, message: String) -> Diagnostic {
+    let code = Some(NumberOrString::String(BEHAVIOUR.to_owned()));
+    Diagnostic {
+        range,
+        severity: Some(severity),
+        code,
+        source: Some("bellwether".to_owned()),
+        message,
+        ..Diagnostic::default()
+    }
+}
