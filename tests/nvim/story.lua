@@ -103,7 +103,7 @@ assert(finding.message:find('^assertion can fail: deposit') and finding.message:
 step('lenses')
 await('a lens with the finding on the screen', function()
   vim.cmd.redraw({ bang = true })
-  return vim.inspect(vim.api.nvim_buf_get_extmarks(vault, -1, 0, -1, { details = true })):find('1 finding', 1, true)
+  return vim.inspect(vim.api.nvim_buf_get_extmarks(vault, -1, 0, -1, { details = true })):find('✗ failing', 1, true)
 end)
 
 step('paused and resumed')
@@ -180,6 +180,7 @@ local trace = table.concat(vim.api.nvim_buf_get_lines(0, 0, -1, true), '\n')
 for _, part in ipairs({ 'assertion can fail', 'skim() → panic 0x01', 'decided at src/Vault.sol:' .. finding.lnum + 1 }) do
   assert(trace:find(part, 1, true), 'no ' .. part .. ' in ' .. trace)
 end
+assert(vim.api.nvim_get_current_line():find('decided at', 1, true), 'the trace opens elsewhere')
 equal('a scratch buffer', 'nofile', vim.bo.buftype)
 vim.cmd.close()
 equal('back in the file', vault, vim.api.nvim_get_current_buf())

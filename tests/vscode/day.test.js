@@ -174,6 +174,29 @@ step("the light bulb replays the calls, and shows all that happens in them", asy
   await editor.squiggle.first().waitFor();
 });
 
+step("the light bulb starts the debugger at the failure, and it goes back to a breakpoint in an earlier transaction", async () => {
+  const lines = fs.readFileSync(vault, "utf8").split("\n");
+  await editor.goToEndOf(lines.findIndex((line) => line.includes("totalQueued += payout")) + 1);
+  await editor.page.keyboard.press("F9");
+  await editor.goToEndOf(lines.findIndex((line) => line.includes("assert(")) + 1);
+  await editor.page.keyboard.press("Home");
+  await editor.lightBulb("Debug this finding");
+  await editor.page.locator(".exception-widget", { hasText: "assertion can fail" }).waitFor();
+  await editor.command("View: Show Run and Debug");
+  const frames = editor.page.locator(".debug-call-stack .monaco-list-row");
+  await frames.filter({ hasText: "Vault.skim()" }).first().waitFor();
+  await editor.picture("5-debug-failure");
+  await editor.page.locator(".debug-toolbar .codicon-debug-reverse-continue").click();
+  await frames.filter({ hasText: "Vault.requestWithdrawal(" }).first().waitFor();
+  await editor.page.locator(".debug-variables .monaco-list-row", { hasText: "payout" }).first().waitFor();
+  await editor.picture("5-debug-breakpoint");
+  await editor.page.keyboard.press("Shift+F5");
+  await editor.page.locator(".debug-toolbar").waitFor({ state: "hidden" });
+  await editor.command("Remove All Breakpoints");
+  await editor.hidePanel();
+  await editor.page.keyboard.press("Control+B");
+});
+
 step("the light bulb writes a regression test and opens it", async () => {
   const line = fs.readFileSync(vault, "utf8").split("\n").findIndex((line) => line.includes("assert(")) + 1;
   await editor.goToEndOf(line);
@@ -192,7 +215,7 @@ step("the light bulb writes a regression test and opens it", async () => {
 
 step("the new test is live in the Testing view and in the status bar", async () => {
   await editor.statusSays("tests: 1 failed");
-  await editor.lens("✗ failed").waitFor();
+  await editor.lens("✗ failing").waitFor();
   await editor.command("View: Show Testing");
   await editor.page.locator(".test-explorer .monaco-list-row", { hasText: "VaultRegressionTest" }).locator(".codicon-testing-failed-icon").first().waitFor();
   await editor.picture("5-live-test");

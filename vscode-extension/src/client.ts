@@ -2,11 +2,12 @@
 // for, and a server that ends by itself is started again after the wait that backoff.ts names.
 
 import { homedir } from "node:os";
-import { commands, env, window, workspace, type Uri } from "vscode";
+import { commands, env, window, workspace, type DebugConfiguration, type Uri } from "vscode";
 import { BackOff } from "./backoff";
 import { findServer, isExecutableFile, type Lookup } from "./server";
 import type { ServerCommand } from "./commands";
 import type { FileCoverage } from "./coverage";
+import type { DebugTarget } from "./debug";
 import type { Trace } from "./findingRequests";
 import type { Outcome } from "./generated";
 import { Session, type End, type Surface } from "./session";
@@ -77,6 +78,20 @@ export class Client {
   /** The JSON form of a finding; undefined without a server. */
   async finding(id: string): Promise<unknown> {
     return await this.#session?.finding(id);
+  }
+
+  /** The launch configuration of a finding or a test; undefined without a server. */
+  async debugConfiguration(target: DebugTarget): Promise<DebugConfiguration | undefined> {
+    return await this.#session?.debugConfiguration(target);
+  }
+
+  /** The server's executable. Throws if there is none. */
+  executable(): string {
+    const lookup = this.#findServer();
+    if (lookup.kind === "missing") {
+      throw new Error(lookup.message);
+    }
+    return lookup.command;
   }
 
   /** Writes the regression test of each finding that is shown; none without a server. */

@@ -6,6 +6,7 @@ import { whyNot, type Situation } from "./applicable";
 import { Client } from "./client";
 import { COMMANDS, isServerCommand, type Command, type ServerCommand } from "./commands";
 import { CoverageGutter } from "./coverageGutter";
+import { registerDebugger } from "./debug";
 import { findingCommands } from "./findings";
 import { describe } from "./generated";
 import { showMenu, type Declared } from "./menu";
@@ -89,6 +90,7 @@ export async function activate(context: ExtensionContext): Promise<void> {
     commands.registerCommand(RUN_COMMAND, runRegressionTest),
     regressionTestLenses(),
     findingCommands(started),
+    registerDebugger(started),
     workspace.onDidSaveTextDocument(saveSupportFile),
     // Trust is told in `initialize`, and it also frees settings that name executables.
     workspace.onDidGrantWorkspaceTrust(() => started.restartIfRunning()),

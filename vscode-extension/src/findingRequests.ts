@@ -9,6 +9,8 @@ export interface Trace {
   text: string;
   /** The URI of the folder from which the paths in the text count. */
   root?: string;
+  /** The line of the text at which the last call ends, from 0. */
+  failure?: number;
 }
 
 /** What is told as a `Trace`, or undefined if it is none. */
@@ -16,6 +18,9 @@ export function parseTrace(told: unknown): Trace | undefined {
   if (typeof told !== "object" || told === null) {
     return undefined;
   }
-  const { title, text, root } = told as Record<string, unknown>;
-  return typeof title === "string" && typeof text === "string" ? { title, text, ...(typeof root === "string" ? { root } : {}) } : undefined;
+  const { title, text, root, failure } = told as Record<string, unknown>;
+  if (typeof title !== "string" || typeof text !== "string") {
+    return undefined;
+  }
+  return { title, text, ...(typeof root === "string" ? { root } : {}), ...(typeof failure === "number" ? { failure } : {}) };
 }

@@ -59,7 +59,8 @@ class Traces implements TextDocumentContentProvider, Disposable {
       this.#roots.set(uri.toString(), trace.root);
     }
     this.#changed.fire(uri);
-    await window.showTextDocument(await workspace.openTextDocument(uri), { preview: true });
+    const failure = trace.failure ?? 0;
+    await window.showTextDocument(await workspace.openTextDocument(uri), { preview: true, selection: new Range(failure, 0, failure, 0) });
   }
 
   /** Each `src/Vault.sol:12` of a trace as a link to that line. */

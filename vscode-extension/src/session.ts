@@ -3,7 +3,7 @@
 
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { createInterface } from "node:readline";
-import { Uri, window, workspace, type Diagnostic, type LogOutputChannel } from "vscode";
+import { Uri, window, workspace, type DebugConfiguration, type Diagnostic, type LogOutputChannel } from "vscode";
 import {
   CloseAction,
   CodeActionKind,
@@ -25,6 +25,7 @@ import {
 import { isServerCommand, type ServerCommand } from "./commands";
 import { CompilerErrors } from "./compilerErrors";
 import { COVERAGE, parseFileCoverage, type FileCoverage } from "./coverage";
+import type { DebugTarget } from "./debug";
 import { FINDING, parseTrace, TRACE, type Trace } from "./findingRequests";
 import type { Outcome } from "./generated";
 import { parseLogLine } from "./log";
@@ -39,6 +40,12 @@ const PATIENCE_MS = 2_000;
 
 /** Names the file in the active editor: its contracts are fuzzed first. */
 const ACTIVE_EDITOR_NOTIFICATION = "bellwether/activeEditor";
+
+/** Gives the launch configuration of a finding or a test. */
+const DEBUG_CONFIGURATION = "bellwether/debugConfiguration";
+
+/** What this client can do, and prefers. */
+const CLIENT_OPTIONS = { diagnosticsInHover: true, findingCommands: true, debugCommand: true, liveTests: true, calmByDefault: true };
 
 /** The code action that writes the regression test of a finding. */
 const GENERATE_TEST = "Generate regression test";
@@ -191,6 +198,10 @@ export class Session {
     return this.#client.sendRequest(FINDING, { id });
   }
 
+  debugConfiguration(target: DebugTarget): Promise<DebugConfiguration> {
+    return this.#client.sendRequest(DEBUG_CONFIGURATION, target);
+  }
+
   /** Writes the regression test of each finding that is shown, and saves it. One after the other: a test may go into the file of the one before. */
   async generateTests(): Promise<Outcome[]> {
     const shown: [Uri, Diagnostic, string][] = [];
@@ -307,7 +318,7 @@ export class Session {
     const { output, trace } = this.#surface;
     return {
       documentSelector: [{ scheme: "file", language: "solidity" }],
-      initializationOptions: () => ({ ...this.#settings(), trusted: workspace.isTrusted, diagnosticsInHover: true, findingCommands: true, liveTests: true }),
+      initializationOptions: () => ({ ...this.#settings(), trusted: workspace.isTrusted, ...CLIENT_OPTIONS }),
       // eslint-disable-next-line @typescript-eslint/no-deprecated -- the server takes settings pushed as well as pulled
       synchronize: { configurationSection: SECTION },
       middleware: {

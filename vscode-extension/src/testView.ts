@@ -20,6 +20,7 @@ import {
   type TestRun,
 } from "vscode";
 import { runs, type FileCoverage } from "./coverage";
+import { DEBUG_COMMAND } from "./debug";
 import { contractId, haveSameVerdicts, selected, type Place, type Test, type TestOutput } from "./tests";
 
 /** VS Code's command that opens its side bar for tests. */
@@ -43,6 +44,7 @@ export class TestView implements Disposable {
     // Tests run all the time, so a run of all of them shows the current verdicts.
     const run = (request: TestRunRequest, token: CancellationToken) => (request.include === undefined ? this.#report(request) : this.#run(request, token));
     this.#controller.createRunProfile("Run with output", TestRunProfileKind.Run, run, true);
+    this.#controller.createRunProfile("Debug", TestRunProfileKind.Debug, (request) => this.#debug(request), true);
     const profile = this.#controller.createRunProfile(COVERAGE, TestRunProfileKind.Coverage, (request) => this.#cover(request), true);
     profile.loadDetailedCoverage = (_run, file) => Promise.resolve(details.get(file) ?? []);
   }
@@ -107,7 +109,6 @@ export class TestView implements Disposable {
 
   /** Runs the chosen tests one by one, and shows their output. */
   async #run(request: TestRunRequest, token: CancellationToken): Promise<void> {
-    const ids = (items: readonly TestItem[] | undefined) => (items ?? []).map((item) => item.id);
     const run = this.#controller.createTestRun(request);
     for (const test of selected(this.#tests, ids(request.include), ids(request.exclude))) {
       const item = this.#items.get(test.id);
@@ -127,6 +128,15 @@ export class TestView implements Disposable {
       }
     }
     run.end();
+  }
+
+  /** The debugger takes one test: of several, the first that fails, or else the first. */
+  async #debug(request: TestRunRequest): Promise<void> {
+    const chosen = request.include === undefined ? this.#tests : selected(this.#tests, ids(request.include), ids(request.exclude));
+    const test = chosen.find(({ state }) => state === "failed") ?? chosen[0];
+    if (test !== undefined) {
+      await commands.executeCommand(DEBUG_COMMAND, { test: test.id });
+    }
   }
 
   /** A test's result once it is no longer pending, as it is after a save. Undefined if the run is cancelled first. */
@@ -190,6 +200,10 @@ export class TestView implements Disposable {
     this.#tests.forEach((test) => this.#verdict(run, test));
     run.end();
   }
+}
+
+function ids(items: readonly TestItem[] | undefined): string[] {
+  return (items ?? []).map((item) => item.id);
 }
 
 function location({ uri, range: { start, end } }: Place): Location {

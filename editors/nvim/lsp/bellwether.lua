@@ -14,11 +14,14 @@ return {
     'hardhat.config.mts',
     '.git',
   },
-  init_options = { findingCommands = true, hoverOnLine = true, liveTests = true },
+  init_options = { findingCommands = true, debugCommand = true, hoverOnLine = true, liveTests = true, calmByDefault = true },
   capabilities = { workspace = { codeLens = { refreshSupport = true } } },
   commands = {
     ['bellwether.openTrace'] = function(command, context)
       require('bellwether.findings').open_trace(command, context)
+    end,
+    ['bellwether.debug'] = function(command, context)
+      require('bellwether.debug').start(command, context)
     end,
     ['bellwether.copyFinding'] = function(command, context)
       require('bellwether.findings').copy(command, context)

@@ -12,6 +12,7 @@ use crate::{
 };
 use serde_json::{Value, json};
 use std::{
+    collections::{BTreeMap, BTreeSet},
     path::Path,
     time::{Duration, Instant, SystemTime},
 };
@@ -33,6 +34,13 @@ pub(crate) struct Callback {
     pub(crate) shown: Option<Duration>,
     /// The lenses of the behaviour diff.
     pub(crate) text: String,
+}
+
+/// What a save of one mutant did to the tests and the lenses.
+pub(crate) struct Observed {
+    /// At the first test that fails since.
+    pub(crate) hover: Option<String>,
+    pub(crate) most_lens_changes: usize,
 }
 
 /// The moment when a save was built.
@@ -58,6 +66,9 @@ impl<'a> Editor<'a> {
 
     pub(crate) fn start(copy: &'a ProjectCopy, arguments: &Arguments) -> Self {
         let mut options = json!({ "workers": 1, "seed": arguments.seed, "diff.enabled": !arguments.without_diff });
+        if arguments.hovers {
+            options["calmByDefault"] = json!(true);
+        }
         if arguments.trust {
             options["trusted"] = json!(true);
         }
@@ -207,6 +218,55 @@ impl<'a> Editor<'a> {
         std::thread::sleep(PAUSE / 2);
         client.discard_unread();
         (answer != Some(false)).then_some(Callback { shown, text })
+    }
+
+    /// Saves a mutant and watches the lenses of its file until the tests have verdicts. Then saves the original text.
+    pub(crate) fn observe_mutant(&mut self, mutant: &Mutant) -> Observed {
+        let path = self.copy.root.join(&mutant.file);
+        let original = self.client.open(&path);
+        let failed_before = Vec::from_iter(self.tests_that_are("failed").into_iter().map(|test| test["id"].clone()));
+        let (mut titles, mut changes) = (self.lens_titles(&path), BTreeMap::<u64, usize>::new());
+        let built = self.save_and_build(&path, &mutant.apply_keeping_lines(&original));
+        while self.time_since(&built) < LIMIT && !self.is_idle_since(built.statuses) {
+            let now = self.lens_titles(&path);
+            let lines = BTreeSet::from_iter(titles.keys().chain(now.keys()));
+            for line in lines.into_iter().filter(|line| titles.get(line) != now.get(line)) {
+                *changes.entry(*line).or_default() += 1;
+            }
+            titles = now;
+            std::thread::sleep(2 * POLL);
+        }
+        let broken = self.tests_that_are("failed").into_iter().find(|test| !failed_before.contains(&test["id"]));
+        let hover = broken.map(|test| {
+            let place = if test["failure"].is_object() { &test["failure"] } else { &test["location"] };
+            let params = json!({ "textDocument": { "uri": place["uri"] }, "position": place["range"]["start"] });
+            self.client.request("textDocument/hover", params)["contents"]["value"]
+                .as_str()
+                .unwrap_or_default()
+                .to_owned()
+        });
+        let built = self.save_and_build(&path, &original);
+        while self.time_since(&built) < LIMIT / 2 && !self.is_idle_since(built.statuses) {
+            std::thread::sleep(POLL);
+            self.client.discard_unread();
+        }
+        Observed { hover, most_lens_changes: changes.into_values().max().unwrap_or(0) }
+    }
+
+    fn tests_that_are(&mut self, state: &str) -> Vec<Value> {
+        let answer = self.client.request("bellwether/tests", json!({}));
+        answer["tests"].as_array().unwrap().iter().filter(|test| test["state"] == state).cloned().collect()
+    }
+
+    /// The titles of the lenses on each line.
+    fn lens_titles(&mut self, path: &Path) -> BTreeMap<u64, String> {
+        let lenses = self.client.request("textDocument/codeLens", json!({ "textDocument": { "uri": uri(path) } }));
+        let mut titles = BTreeMap::<u64, String>::new();
+        for lens in lenses.as_array().into_iter().flatten() {
+            let line = lens["range"]["start"]["line"].as_u64().unwrap();
+            titles.entry(line).or_default().push_str(lens["command"]["title"].as_str().unwrap());
+        }
+        titles
     }
 
     /// Ends the server. Returns its memory and its log.

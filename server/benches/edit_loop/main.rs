@@ -9,6 +9,7 @@ mod command;
 mod copy;
 mod editor;
 mod edits;
+mod hovers;
 mod log;
 mod mutants;
 mod oracles;
@@ -58,6 +59,9 @@ struct Arguments {
     /// With `--mutants`: plant security slips, and give the built-in oracles this many seconds for each.
     #[arg(long, requires = "mutants", value_name = "SECONDS")]
     slips: Option<u64>,
+    /// With `--mutants`: print the hovers of that many mutants that break a test, with calm lenses.
+    #[arg(long, requires = "mutants")]
+    hovers: bool,
     /// Print the timelines of this many edits of bodies, modifiers and state variables, beside forge's times.
     #[arg(long)]
     saves: Option<usize>,
@@ -115,6 +119,8 @@ fn measure(arguments: &Arguments) {
     let build = copy.compile(&mut Compiler::new(&default_cache(), &copy.root, false), texts);
     if arguments.slips.is_some() {
         oracles::run(arguments, &copy, &work, &mutants::slips(&project, &build, arguments.seed), count);
+    } else if arguments.hovers {
+        hovers::run(arguments, &copy, &mutants::mutants(&project, &build, arguments.seed), count);
     } else {
         behaviour::run(arguments, &copy, &work, &mutants::mutants(&project, &build, arguments.seed), count);
     }

@@ -35,6 +35,12 @@ impl Mutant {
         [&text[..self.span.start as usize], &self.replacement, &text[self.span.end as usize..]].concat()
     }
 
+    /// Like `apply`, but no later line moves up.
+    pub(crate) fn apply_keeping_lines(&self, text: &str) -> String {
+        let lost = self.span.text(text).matches('\n').count().saturating_sub(self.replacement.matches('\n').count());
+        Self { replacement: self.replacement.clone() + &"\n".repeat(lost), ..self.clone() }.apply(text)
+    }
+
     /// Identifies it within a project.
     pub(crate) fn label(&self, text: &str) -> String {
         let edit = if self.preserves() {

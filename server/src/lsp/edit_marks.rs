@@ -44,11 +44,11 @@ fn reverting_functions(results: &Results, documents: &Documents, path: &Path) ->
     marks
 }
 
-/// A mark on an edit, if the calls that break an annotation or an invariant run it, and no earlier save had that finding.
+/// A mark on an edit, if the calls that break a rule run it, and no earlier save had that finding.
 fn broken_rule(results: &Results, documents: &Documents, edit: &Edit) -> Option<Diagnostic> {
     let finding = results
         .introduced_findings()
-        .find(|finding| finding.is_serious() && is_rule(finding) && runs(finding, edit))?;
+        .find(|finding| finding.is_serious() && is_rule(finding, edit) && runs(finding, edit))?;
     let path = &edit.source.path;
     let range = documents.locate(path, &edit.source.text, edit.changed, results.text_on_disk(path))?.unedited()?;
     let rule = results.locate(finding, documents)?.unedited()?;
@@ -58,10 +58,21 @@ fn broken_rule(results: &Results, documents: &Documents, edit: &Edit) -> Option<
     Some(Diagnostic { related_information: Some(vec![related]), ..mark(range, DiagnosticSeverity::WARNING, message) })
 }
 
-fn is_rule(finding: &Finding) -> bool {
+/// An annotation, an invariant, or an assertion of production code outside the edited function.
+fn is_rule(finding: &Finding, edit: &Edit) -> bool {
     let property = finding.sequence.transactions.last().and_then(|last| finding.harness.calls.property(last.call));
+    if let Some(kind) = property {
+        return kind.holds_in_all_states() || is_annotation(finding);
+    }
+    let function = edit.source.ast.function_at(edit.head);
+    let is_in_edited_function =
+        finding.path == edit.source.path && function.is_some_and(|it| it.span.contains(finding.violation.place.span));
+    let is_assertion = traits(finding.violation.oracle).user_check == Some(UserCheck::Assertion);
+    is_annotation(finding) || is_assertion && !is_in_edited_function
+}
+
+fn is_annotation(finding: &Finding) -> bool {
     traits(finding.violation.oracle).user_check == Some(UserCheck::Annotation)
-        || property.is_some_and(|kind| kind.holds_in_all_states())
 }
 
 fn runs(finding: &Finding, edit: &Edit) -> bool {

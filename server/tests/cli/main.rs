@@ -13,6 +13,7 @@ mod changed;
 mod check;
 mod ci;
 mod compatibility;
+mod dap;
 mod diff;
 mod doctor;
 mod forks;

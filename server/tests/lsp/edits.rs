@@ -47,7 +47,9 @@ fn unsaved_edits_move_a_finding_and_an_edit_of_its_line_makes_it_stale() {
 
         **assertion can fail** · `Vault` · assertion
 
-        `0 >= 1`: `address(this).balance` is 0, `totalShares + totalQueued` is 1. These calls make the assertion fail.
+        `0 >= 1`: `address(this).balance` is 0, `totalShares + totalQueued` is 1  
+        `totalQueued` became 1 at [src/Vault.sol:58](<file://$ROOT/src/Vault.sol#L60>), in `requestWithdrawal(1)`  
+        `totalShares` became 0 at [src/Vault.sol:56](<file://$ROOT/src/Vault.sol#L58>), in `requestWithdrawal(1)`
 
         1. **owner** deploys [`new Vault(owner)`](<file://$ROOT/src/Vault.sol#L9>) → ok
         2. **owner** calls [`deposit{value: 1 wei}()`](<file://$ROOT/src/Vault.sol#L41>) → ok
@@ -57,6 +59,8 @@ fn unsaved_edits_move_a_finding_and_an_edit_of_its_line_makes_it_stale() {
            - `totalShares`: 1 → 0
            - `totalQueued`: 0 → 1
         4. **owner** calls [`skim()`](<file://$ROOT/src/Vault.sol#L76>) → panic 0x01: assertion failed
+
+        These calls make the assertion fail.
 
         *Found after … with seed 1.*
     "#]]

@@ -85,7 +85,9 @@ fn a_finding_is_shown_tested_and_cleared_by_its_fix() {
     expect![[r#"
         **assertion can fail** · `Vault` · assertion
 
-        `0 >= 1`: `address(this).balance` is 0, `totalShares + totalQueued` is 1. These calls make the assertion fail.
+        `0 >= 1`: `address(this).balance` is 0, `totalShares + totalQueued` is 1  
+        `totalQueued` became 1 at [src/Vault.sol:58](<file://$ROOT/src/Vault.sol#L58>), in `requestWithdrawal(1)`  
+        `totalShares` became 0 at [src/Vault.sol:56](<file://$ROOT/src/Vault.sol#L56>), in `requestWithdrawal(1)`
 
         1. **owner** deploys [`new Vault(owner)`](<file://$ROOT/src/Vault.sol#L7>) → ok
         2. **owner** calls [`deposit{value: 1 wei}()`](<file://$ROOT/src/Vault.sol#L39>) → ok
@@ -95,6 +97,8 @@ fn a_finding_is_shown_tested_and_cleared_by_its_fix() {
            - `totalShares`: 1 → 0
            - `totalQueued`: 0 → 1
         4. **owner** calls [`skim()`](<file://$ROOT/src/Vault.sol#L74>) → panic 0x01: assertion failed
+
+        These calls make the assertion fail.
 
         *Found after … with seed 1.*
     "#]]
@@ -209,6 +213,9 @@ fn a_hover_does_not_repeat_its_diagnostic() {
     .assert_eq(&calls.join("\n"));
     let hover = client.request("textDocument/hover", place(&vault, &found[0]["range"]["start"]));
     expect![[r#"
+        `totalQueued` became 1 at [src/Vault.sol:58](<file://$ROOT/src/Vault.sol#L58>), in `requestWithdrawal(1)`  
+        `totalShares` became 0 at [src/Vault.sol:56](<file://$ROOT/src/Vault.sol#L56>), in `requestWithdrawal(1)`
+
         These calls make the assertion fail.
 
         *Found after … with seed 1.*

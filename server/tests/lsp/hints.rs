@@ -21,7 +21,7 @@ contract Counter {
 ";
 
 /// The hints of a file, each behind the text of its line.
-fn rendered_hints(client: &mut Client, file: &Path, source: &str) -> String {
+pub(crate) fn rendered_hints(client: &mut Client, file: &Path, source: &str) -> String {
     let end = json!({ "line": source.lines().count(), "character": 0 });
     let params = json!({ "textDocument": { "uri": uri(file) }, "range": { "start": { "line": 0, "character": 0 }, "end": end } });
     let hints = client.request("textDocument/inlayHint", params);
@@ -73,10 +73,11 @@ fn inlay_values_adds_hints_along_the_failing_path() {
     check(
         true,
         expect![[r#"
-        require(by <= cap, "too much"); 5 <= 7
-        n = n + by; n: 0 → 5
-        if (by == 5) check(); 5 == 5
-        assert(n != 5); 5 != 5: n is 5
-    "#]],
+            function add(uint256 by) external { by = 5
+            require(by <= cap, "too much"); 5 <= 7
+            n = n + by; n: 0 → 5
+            if (by == 5) check(); 5 == 5
+            assert(n != 5); 5 != 5: n is 5
+        "#]],
     );
 }

@@ -21,6 +21,7 @@ mod behaviour;
 mod believable;
 // VS Code in a browser is the longest test. Tests start in alphabetical order, so the others run beside it.
 mod browser;
+mod calm;
 mod clients;
 mod compilers;
 mod configuration;

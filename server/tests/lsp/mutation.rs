@@ -48,7 +48,7 @@ fn an_action_shows_gaps_and_a_score_until_the_code_changes_and_a_fix_writes_the_
     let (mut client, file) = (Client::open_folder(&project.root(), project.options()), project.path("src/Fees.sol"));
     client.open(&file);
     client.status("quiet");
-    assert_eq!(actions(&mut client, &file, 2, "source"), json!([]));
+    assert!(!actions(&mut client, &file, 2, "source").to_string().contains("bellwether.mutate"));
     let check = actions(&mut client, &file, 3, "source")[0].clone();
     assert_eq!(check["title"], "Show what the tests of setFee miss");
     client.request("workspace/executeCommand", check["command"].clone());

@@ -42,11 +42,13 @@ fn a_finding_is_replayed_for_its_trace_and_copied_as_json() {
     expect![[r#"
         assertion can fail
         src/Counter.sol:8, assertion, finding ID
+        `n` became 5 at src/Counter.sol:5, in `add(5)`
 
         1. owner: new Counter() → ok  (src/Counter.sol:2)
         2. owner: add(5) → panic 0x01: assertion failed  (src/Counter.sol:4)
-           n: 0 → 5
-           reads n is 5
+           n: 0 → 5  (src/Counter.sol:5)
+           check()  (src/Counter.sol:6)
+             reads n is 5
            decided at src/Counter.sol:8: `n != 5` was false (`5 != 5`)
 
         `5 != 5`: `n` is 5

@@ -114,6 +114,7 @@ impl CallStack {
                 }
                 if self.return_to(&location.definition, steps) || self.enter_inline(&location.definition, steps) {
                     self.enter_statement(statement, state, steps);
+                    self.place_read_variable(location, state);
                 }
             }
             None if self.is_running(&location.definition) => self.end_statement(state, steps),
@@ -303,6 +304,23 @@ impl CallStack {
         top.statement = Some(statement.clone());
         top.is_statement_over = false;
         steps.push(StepKind::Statement, top.frame.clone(), Some(statement.range));
+    }
+
+    /// The instruction that reads a variable shows its position. The parameters and return variables lie side by side.
+    fn place_read_variable(&mut self, location: &Location, state: &MachineState<'_>) {
+        if self.pipeline != Pipeline::Plain || !(opcode::DUP1..=opcode::DUP16).contains(&state.opcode()) {
+            return;
+        }
+        let Some(top) = self.functions.last_mut().filter(|top| top.positions.contains(&None)) else { return };
+        let (source, span) = location.range;
+        let read = top.definition.variable_named(span.text(&self.build.source(source).text), span);
+        let Some(index) = read.filter(|index| top.positions[*index].is_none()) else { return };
+        let header = 0..top.definition.returns.end;
+        let neighbours = if header.contains(&index) { header } else { index..index + 1 };
+        let depth = usize::from(state.opcode() - opcode::DUP1) + 1 + top.definition.size_of(neighbours.start..index);
+        if let Some(first) = state.stack().len().checked_sub(depth) {
+            top.place(neighbours, first);
+        }
     }
 
     /// Records the values that the running statement has left in its variables.

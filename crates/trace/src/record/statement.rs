@@ -62,6 +62,10 @@ fn outlives(definition: &Definition, variable: usize, statement: Tree<'_>) -> bo
 
 /// The parameters of the `try` clause, modifier or constructor that a statement is the first of.
 fn on_top(statement: Tree<'_>, definition: &Definition) -> Vec<usize> {
+    // A constant's code has the range of its declaration, so it may have pushed a value before the statement seems to start.
+    if statement.descendants().any(may_name_constant) {
+        return Vec::new();
+    }
     for block in statement.ancestors().filter(|node| node.is_block()) {
         let owner = block.parent();
         let variables = if owner.as_function().is_some() {
@@ -82,6 +86,15 @@ fn on_top(statement: Tree<'_>, definition: &Definition) -> Vec<usize> {
         }
     }
     Vec::new()
+}
+
+/// Any value that another file declares may be a constant. Built-in names have negative ids.
+fn may_name_constant(node: Tree<'_>) -> bool {
+    let Some(id) = node.referenced().filter(|id| i32::try_from(*id).is_ok_and(|id| id >= 0)) else { return false };
+    match node.declaration(id) {
+        Some(declaration) => declaration.as_variable().is_some_and(|variable| variable.is_constant()),
+        None => !["function", "type("].iter().any(|start| node.ty().starts_with(start)),
+    }
 }
 
 /// `None` if that is in a function of Yul, which runs only when it is called.

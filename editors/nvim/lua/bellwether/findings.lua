@@ -20,11 +20,12 @@ local function ask(method, command, context, done)
   end)
 end
 
---- Runs the calls of a finding again, and shows them in a scratch buffer.
+--- Runs the calls of a finding again, and shows them in a scratch buffer, with the cursor at the failure.
 function M.open_trace(command, context)
   ask('bellwether/trace', command, context, function(trace)
     local root = type(trace.root) == 'string' and vim.uri_to_fname(trace.root) or nil
     vim.b[require('bellwether.scratch').open(trace.text, root)].bellwether_trace = trace.title
+    vim.fn.cursor((trace.failure or 0) + 1, 1)
   end)
 end
 

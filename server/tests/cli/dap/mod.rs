@@ -1,0 +1,234 @@
+//! `bellwether dap`, and the causes that a report gives.
+
+mod adapter;
+
+use crate::{client::project::Project, support::executable};
+use adapter::Adapter;
+use expect_test::expect;
+use serde_json::json;
+
+const SHOP: &str = r#"pragma solidity ^0.8.20;
+contract Shop {
+    enum Kind { Plain, Gift }
+    struct Order { uint64 count; int32 discount; Kind kind; string note; }
+    Order[] orders;
+    mapping(address => uint256) public owed;
+    modifier below(uint256 count, uint256 limit) {
+        require(count > 0 && count < limit, "count");
+        _;
+    }
+    function order(uint64 count, string calldata note) external below(count, 50) {
+        Order memory made = Order(count, -3, Kind.Gift, note);
+        uint256[] memory prices = new uint256[](2);
+        for (uint256 i; i < 2; i++) {
+            prices[i] = price(count + i);
+        }
+        orders.push(made);
+        Order storage kept = orders[orders.length - 1];
+        owed[msg.sender] += prices[1] + kept.count;
+    }
+    function price(uint256 count) internal pure returns (uint256 total) {
+        total = count * 10;
+    }
+    function spin(uint256 rounds) external pure returns (uint256 sum) {
+        for (uint256 i; i < rounds; i++) sum += i;
+        assembly { sum := add(sum, 1) }
+        require(sum < 7, "spun");
+    }
+}
+contract ShopTest {
+    Shop shop;
+    function setUp() public { shop = new Shop(); }
+    function test_order() public {
+        shop.order(4, "tea");
+        shop.order(50, "more");
+    }
+    function test_spin() public view {
+        shop.spin(150_000);
+    }
+}
+"#;
+
+fn start(project: &Project) -> Adapter {
+    let mut command = executable();
+    command.arg("dap").current_dir(project.root());
+    Adapter::start(command)
+}
+
+fn shop(configuration: &str) -> Project {
+    Project::files(&[("foundry.toml", configuration), ("test/Shop.t.sol", SHOP)])
+}
+
+fn run(project: &Project, arguments: &str) -> String {
+    let output = executable().args(arguments.split(' ')).current_dir(project.root()).output().unwrap();
+    String::from_utf8(output.stdout).unwrap()
+}
+
+fn call_stack(adapter: &mut Adapter) -> String {
+    adapter.frames().iter().map(|frame| format!("{}: {}\n", frame["line"], frame["name"].as_str().unwrap())).collect()
+}
+
+fn scope(adapter: &mut Adapter, name: &str) -> String {
+    adapter.scope(name).iter().map(|(name, value)| format!("{name} = {value}\n")).collect()
+}
+
+#[test]
+fn a_test_stops_at_its_revert_and_shows_the_same_locals_in_every_kind_of_build() {
+    for configuration in
+        ["", "[profile.default]\noptimizer = true", "[profile.default]\noptimizer = true\nvia_ir = true"]
+    {
+        let project = shop(configuration);
+        let mut adapter = start(&project);
+        let stopped = adapter.launch(json!({ "test": "ShopTest.test_order" }));
+        assert_eq!(stopped["text"], "reverts at test/Shop.t.sol:8: count < limit was false (50 < 50)");
+        expect![[r#"
+            8: Shop.below
+            11: Shop.order(50, "more")
+            35: ShopTest.test_order()
+            0: 3. forge: test_order() → revert "count"  (test/Shop.t.sol:33)
+        "#]]
+        .assert_eq(&call_stack(&mut adapter));
+
+        adapter.set_breakpoints(&project.path("test/Shop.t.sol"), json!([{ "line": 19 }]));
+        assert_eq!(adapter.go("reverseContinue"), "breakpoint");
+        expect![[r#"
+            count = 4
+            note = "tea"
+            made = {count: 4, discount: -3, kind: Gift, note: "tea"}
+            prices = [40, 50]
+            kept = {count: 4, discount: -3, kind: Gift, note: "tea"}
+        "#]]
+        .assert_eq(&scope(&mut adapter, "Locals"));
+        assert_eq!(adapter.evaluate("prices[1] + kept.count").as_deref(), Ok("54"));
+        assert!(adapter.evaluate("nothing").unwrap_err().contains("nothing"));
+    }
+}
+
+#[test]
+fn steps_go_into_over_and_out_of_calls_and_a_condition_picks_a_round_of_a_loop() {
+    let project = shop("");
+    let mut adapter = start(&project);
+    adapter.launch(json!({ "test": "ShopTest.test_order", "stopOnEntry": true }));
+    let file = project.path("test/Shop.t.sol");
+    let set = adapter.set_breakpoints(&file, json!([{ "line": 15, "condition": "i == 1" }, { "line": 25 }]));
+    assert_eq!((&set[0]["verified"], &set[1]["verified"]), (&json!(true), &json!(false)));
+    assert_eq!(adapter.go("continue"), "breakpoint");
+    assert_eq!(adapter.evaluate("prices").as_deref(), Ok("[40, 0]"));
+    adapter.set_breakpoints(&file, json!([]));
+    let lines = ["stepIn", "stepOut", "stepBack", "next"].map(|step| {
+        adapter.go(step);
+        adapter.frames()[0]["line"].as_u64().unwrap()
+    });
+    assert_eq!(lines, [22, 15, 15, 14]);
+
+    // The run keeps the text that it was made from.
+    project.write("test/Shop.t.sol", &format!("\n{SHOP}"));
+    let source = adapter.frames()[0]["source"].clone();
+    let text = adapter.request("source", json!({ "sourceReference": source["sourceReference"] }));
+    assert_eq!(text["content"], SHOP);
+}
+
+#[test]
+fn a_finding_is_stepped_backwards_into_the_transaction_that_wrote_the_value() {
+    const DUES: &str = "pragma solidity ^0.8.20;
+contract Dues {
+    uint256 paid;
+    function pay(bool late) external {
+        credit(late ? 1030 : 1000);
+    }
+    function credit(uint256 amount) private {
+        paid = amount;
+    }
+    function close() external view {
+        assert(paid <= 1000);
+    }
+}
+";
+    let project = Project::files(&[("Dues.sol", DUES)]);
+    let report = run(&project, "fuzz --seed=1 --workers=1 --executions=2000 --fail-fast");
+    assert!(report.contains("paid became 1030 at Dues.sol:8, in credit(1030), called by pay(true)"), "{report}");
+    let id = report.split_once("; id ").unwrap().1.lines().next().unwrap();
+    let mut adapter = start(&project);
+    assert_eq!(adapter.launch(json!({ "finding": id }))["reason"], "exception");
+    expect![[r#"
+        paid = 1030  (written at Dues.sol:8)
+    "#]]
+    .assert_eq(&scope(&mut adapter, "State"));
+    adapter.set_breakpoints(&project.path("Dues.sol"), json!([{ "line": 8 }]));
+    adapter.go("reverseContinue");
+    expect![[r#"
+        8: Dues.credit(1030)
+        5: Dues.pay(true)
+        0: 2. owner: pay(true) → ok  (Dues.sol:4)
+    "#]]
+    .assert_eq(&call_stack(&mut adapter));
+    assert_eq!(adapter.evaluate("paid").as_deref(), Ok("0"));
+    assert_eq!(adapter.go("continue"), "exception");
+}
+
+#[test]
+fn the_parameters_of_a_constructor_that_starts_with_a_constant_are_right() {
+    const CLOCK: &str = "pragma solidity ^0.8.20;
+uint32 constant SHORTEST = 2 * 1 hours;
+contract Clock {
+    constructor(uint32 length, uint32 offset) {
+        if (length < SHORTEST) revert();
+        require(offset == 0);
+    }
+}
+contract ClockTest {
+    function test_new() public { new Clock(86400, 5); }
+}
+";
+    let project = Project::files(&[("foundry.toml", ""), ("test/Clock.t.sol", CLOCK)]);
+    let mut adapter = start(&project);
+    adapter.launch(json!({ "test": "ClockTest.test_new" }));
+    assert_eq!(scope(&mut adapter, "Locals"), "length = 86400\noffset = 5\n");
+}
+
+#[test]
+fn a_run_of_more_than_ten_million_steps_keeps_its_end() {
+    let project = shop("");
+    let mut adapter = start(&project);
+    let stopped = adapter.launch(json!({ "test": "ShopTest.test_spin" }));
+    assert!(stopped["text"].as_str().unwrap().contains("sum < 7"), "{stopped}");
+    assert_eq!(adapter.evaluate("sum").as_deref(), Ok("11249925001"));
+}
+
+#[test]
+fn a_bad_launch_gets_an_error_and_may_be_repeated() {
+    let project = shop("");
+    let mut adapter = start(&project);
+    let configurations =
+        [json!({}), json!({ "test": "test_order" }), json!({ "test": "ShopTest.missing" }), json!({ "finding": 7 })];
+    let errors = configurations.map(|configuration| adapter.try_request("launch", configuration).unwrap_err());
+    expect![[r#"
+        the launch configuration needs either `finding` or `test`
+        `test` must read `Contract.test_name`
+        ShopTest has no test `missing`
+        `finding` is invalid: field `oracle` is missing or malformed; was the file written by `bellwether fuzz --findings`?"#]].assert_eq(&errors.join("\n"));
+    assert_eq!(adapter.launch(json!({ "test": "ShopTest.test_order" }))["reason"], "exception");
+}
+
+#[test]
+fn a_function_that_always_calls_address_zero_is_not_blamed_on_the_setup() {
+    const LOCKERS: &str = "pragma solidity ^0.8.20;
+interface Token { function transfer(address to, uint256 amount) external; }
+contract Lockers {
+    Token token = Token(address(this));
+    bool isVacant;
+    function vacate() external {
+        isVacant = true;
+        delete token;
+    }
+    function refund() external {
+        require(isVacant);
+        token.transfer(msg.sender, 1);
+    }
+}
+";
+    let report = run(&Project::files(&[("Lockers.sol", LOCKERS)]), "fuzz --seed=1 --workers=1 --executions=3000");
+    for part in ["no setup can help", "Lockers.sol:12: it calls address(0)", "became address(0) at Lockers.sol:8"] {
+        assert!(report.contains(part), "no {part}: {report}");
+    }
+}

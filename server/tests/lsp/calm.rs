@@ -1,0 +1,99 @@
+//! Calm lenses, the marks at an edit, and the values of a chosen run.
+
+use crate::{
+    client::{Client, project::Project, uri},
+    hints::rendered_hints,
+    lenses::lenses,
+};
+use expect_test::expect;
+use serde_json::{Value, json};
+
+const POOL: &str = "pragma solidity ^0.8.20;
+contract Pool {
+    uint256 total;
+    uint256 count;
+    function add(uint8 amount) external {
+        require(amount == 7);
+        uint256 doubled = uint256(amount) * 2;
+        total = doubled;
+    }
+    function tick() external {
+        count = 1;
+    }
+    function invariant_small() external view {
+        assert(total < 20);
+    }
+}
+";
+
+fn open(project: &Project) -> Client {
+    let mut options = project.options();
+    options["calmByDefault"] = json!(true);
+    options["diff.enabled"] = json!(true);
+    let mut client = Client::open_folder(&project.root(), options);
+    client.open(&project.path("Pool.sol"));
+    client.status("quiet");
+    client
+}
+
+fn pool() -> Project {
+    Project::files(&[("Pool.sol", POOL), ("bellwether.toml", "")])
+}
+
+fn save(client: &mut Client, project: &Project, text: &str) {
+    client.change(&project.path("Pool.sol"), json!([{ "text": text }]));
+    client.save(&project.path("Pool.sol"), text);
+}
+
+fn message_at(shown: &[Value], line: u64) -> Option<&str> {
+    shown.iter().find(|it| it["range"]["start"]["line"] == line - 1).and_then(|it| it["message"].as_str())
+}
+
+#[test]
+fn only_the_contract_and_edited_or_failing_functions_have_lenses_and_the_edit_is_marked() {
+    let project = pool();
+    let (mut client, file) = (open(&project), project.path("Pool.sol"));
+    expect!["2: ✓ checks hold"].assert_eq(&lenses(&mut client, &file).join("\n"));
+
+    save(&mut client, &project, &POOL.replace("* 2", "* 3"));
+    let is_mark = |it: &Value| it["range"]["start"]["line"] == 6 && it["relatedInformation"].is_array();
+    client.diagnostics_with(&file, "a mark at the edit", |shown| shown.iter().any(is_mark));
+    client.status("quiet");
+    expect![[r#"
+        2: ✗ failing
+        5: no findings · behaviour changed
+        13: ✗ failing"#]].assert_eq(&lenses(&mut client, &file).join("\n"));
+    client.shut_down_while_fuzzing();
+}
+
+#[test]
+fn an_edited_function_that_reverts_after_its_guards_is_underlined_there() {
+    let project = pool();
+    let (mut client, file) = (open(&project), project.path("Pool.sol"));
+    save(&mut client, &project, &POOL.replace("total = doubled;", "total = doubled;\n        count = total - 15;"));
+    let is_marked = |shown: &[Value]| message_at(shown, 9).is_some_and(|it| it.contains("never succeeded"));
+    let shown = client.diagnostics_with(&file, "the reverting statement", is_marked);
+    expect![[r#"
+        add has never succeeded: past its guards, it reverts at Pool.sol:9: count = total - 15
+        total became 14 at Pool.sol:8, in add(7)"#]]
+    .assert_eq(message_at(&shown, 9).unwrap());
+    client.shut_down_while_fuzzing();
+}
+
+#[test]
+fn a_run_through_a_passing_line_shows_its_values_until_it_is_hidden() {
+    let project = pool();
+    let (mut client, file) = (open(&project), project.path("Pool.sol"));
+    client
+        .request("workspace/executeCommand", json!({ "command": "bellwether.showRun", "arguments": [uri(&file), 7] }));
+    expect![[r#"
+        function add(uint8 amount) external { amount = 7
+        require(amount == 7); 7 == 7
+        uint256 doubled = uint256(amount) * 2; doubled = 14
+        total = doubled; total: 0 → 14
+    "#]]
+    .assert_eq(&rendered_hints(&mut client, &file, POOL));
+    client.request("workspace/executeCommand", json!({ "command": "bellwether.hideRun" }));
+    assert_eq!(rendered_hints(&mut client, &file, POOL), "");
+    client.shut_down_while_fuzzing();
+}
