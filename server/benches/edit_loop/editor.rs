@@ -239,6 +239,7 @@ impl<'a> Editor<'a> {
         let broken = self.tests_that_are("failed").into_iter().find(|test| !failed_before.contains(&test["id"]));
         let hover = broken.map(|test| {
             let place = if test["failure"].is_object() { &test["failure"] } else { &test["location"] };
+            self.client.open(Path::new(place["uri"].as_str().unwrap().trim_start_matches("file://")));
             let params = json!({ "textDocument": { "uri": place["uri"] }, "position": place["range"]["start"] });
             self.client.request("textDocument/hover", params)["contents"]["value"]
                 .as_str()

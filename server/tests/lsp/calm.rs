@@ -62,7 +62,8 @@ fn only_the_contract_and_edited_or_failing_functions_have_lenses_and_the_edit_is
     expect![[r#"
         2: ✗ failing
         5: no findings · behaviour changed
-        13: ✗ failing"#]].assert_eq(&lenses(&mut client, &file).join("\n"));
+        13: ✗ failing"#]]
+    .assert_eq(&lenses(&mut client, &file).join("\n"));
     client.shut_down_while_fuzzing();
 }
 

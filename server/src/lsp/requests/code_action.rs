@@ -44,7 +44,7 @@ pub(crate) fn code_actions(
     .then(|| show_run::actions(view, path, range));
     let may_debug = view.debug_command && capabilities.code_action_literals;
     let test = (may_debug && context.only.is_none()).then(|| Vec::from_iter(debug::test_action(view, path, range)));
-    let others = [test, suggestions, runs, checks].into_iter().flatten().reduce(|all, more| [all, more].concat());
+    let others = [test, suggestions, checks, runs].into_iter().flatten().reduce(|all, more| [all, more].concat());
     if !(capabilities.code_action_literals || capabilities.actions_are_commands())
         || !wants(context, &CodeActionKind::QUICKFIX)
     {
