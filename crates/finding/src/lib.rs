@@ -8,15 +8,14 @@
 
 mod annotation;
 mod behind_proxy;
-mod call_site;
 mod compared;
 mod confirm;
+mod confirmed;
 mod distinct;
 mod divergence;
 mod empty_hook;
 mod escape;
 mod explain;
-mod failing_check;
 mod fix;
 mod flipped;
 mod format;
@@ -46,6 +45,7 @@ mod trace;
 mod trace_values;
 mod turning_point;
 mod upgrade;
+mod wording;
 mod wrapper;
 
 pub use self::{
@@ -60,7 +60,8 @@ pub use self::{
 pub use compared::Compared;
 
 pub use compared::{ComparedValue, Comparison};
-pub use confirm::{Unproven, appraise, describe, last_violations, shows, shows_while};
+pub use confirm::{appraise, describe, last_violations, shows, shows_while};
+pub use confirmed::Unproven;
 pub use distinct::distinct;
 pub use escape::{escape_markdown, escape_terminal};
 pub use flipped::flipped_findings;

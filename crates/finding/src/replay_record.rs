@@ -1,6 +1,6 @@
 //! A [`ReplayRecord`] is what a finding keeps of the replay that confirms it.
 
-use super::{provisional::Executed, summary::Summary};
+use super::provisional::Executed;
 use bellwether_evm::evm::{BlockSet, BlockVisit, SlotWrite, Snapshot};
 use bellwether_fork::fork::RemoteBlock;
 use bellwether_oracle::{
@@ -26,7 +26,8 @@ pub(crate) struct ReplayRecord {
     pub(crate) is_void: bool,
     pub(crate) fork: Option<Arc<RemoteBlock>>,
     pub(crate) executed: Executed,
-    pub(crate) summary: Summary,
+    /// Whether the last step has the violation.
+    pub(crate) is_shown: bool,
 }
 
 /// The last call of a finding, if it is the attacker's.

@@ -3,11 +3,11 @@
 
 use super::{
     compared::ComparedValue,
-    confirm::text_range,
     format::{NewerFormat, check_format},
     model::{Discovery, Finding},
     moved::find_contract,
     turning_point::TurningPoint,
+    wording::text_range,
 };
 use bellwether_oracle::oracle::{self, Violation};
 use bellwether_source::{

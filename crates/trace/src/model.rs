@@ -3,7 +3,7 @@
 use crate::{definition::Definition, value::Value};
 use alloy_primitives::{Address, Bytes, LogData, U256};
 use bellwether_evm::evm::{CallNode, Operator, Preimage, Snapshot};
-use bellwether_source::compile::{Build, SourceRange};
+use bellwether_source::compile::{Build, ContractId, SourceRange};
 use std::{
     collections::VecDeque,
     sync::{Arc, OnceLock},
@@ -70,6 +70,8 @@ pub struct Frame {
     /// The statement of the parent that made the call.
     pub call_site: Option<SourceRange>,
     pub callee: Callee,
+    /// The contract whose code runs. `None` for code without source.
+    pub contract: Option<ContractId>,
     /// The number of its first step in the transaction, with the omitted steps counted.
     pub(crate) first_step: usize,
     pub(crate) ending: OnceLock<Ending>,

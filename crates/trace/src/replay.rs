@@ -8,7 +8,7 @@ use crate::{
 use alloy_primitives::Bytes;
 use bellwether_evm::{
     code::{Programs, Stage},
-    evm::{Creation, Executor, Status},
+    evm::{Creation, Executor, Snapshot, Status},
 };
 use bellwether_source::{
     compile::{Build, Compiler, ContractId},
@@ -64,6 +64,17 @@ impl<'a> Replay<'a> {
         recorder.borrow_mut().take_trace()
     }
 
+    /// Records one step of the sequence alone, from the state before it. The steps of the setup count.
+    pub fn record_one(self, index: usize, before: &Snapshot) -> Option<SourceTrace> {
+        let (mut executor, recorder) = self.executor();
+        let (harness, action) = (self.world(), self.action(index)?);
+        let (outcome, after) = harness.world.act(&mut executor, &harness.calls, action, before);
+        let step = ExecutedStep { action, outcome: &outcome, before, after: &after, executor: &executor, left: 0 };
+        let mut recorder = recorder.borrow_mut();
+        recorder.finish_transaction(&step, index < self.sequence.setup.steps().len());
+        Some(recorder.take_trace())
+    }
+
     /// Runs a transaction of this replay's trace again, up to a step.
     pub fn pause(self, trace: &SourceTrace, position: Position) -> Option<Paused> {
         let traced = trace.transactions.get(position.transaction)?;
@@ -74,12 +85,15 @@ impl<'a> Replay<'a> {
             .borrow_mut()
             .pause_at(traced.omitted + position.step, messages.map(|frame| frame.first_step).collect());
 
-        let setup = self.sequence.setup.steps().iter().map(Action::of);
-        let action = setup.chain(self.sequence.transactions.iter().map(Action::Call)).nth(position.transaction)?;
-        let harness = self.world();
+        let (harness, action) = (self.world(), self.action(position.transaction)?);
         harness.world.act(&mut executor, &harness.calls, action, &traced.before);
         let paused = recorder.borrow_mut().take_paused()?;
         Some(Paused { transaction: position.transaction, ..paused })
+    }
+
+    fn action(self, index: usize) -> Option<Action<'a>> {
+        let setup = self.sequence.setup.steps().iter().map(Action::of);
+        setup.chain(self.sequence.transactions.iter().map(Action::Call)).nth(index)
     }
 
     fn world(self) -> &'a Harness {

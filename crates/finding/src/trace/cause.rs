@@ -1,7 +1,10 @@
 //! The cause of a failure in a few [`CauseLine`]s: where it fails and with which values, and where those values were written.
 
-use super::run::TracedRun;
-use crate::{call_site::is_installed, model::Finding, story::sender, trace_values::CauseLine};
+use super::{
+    backtrace::{is_installed, sites},
+    run::TracedRun,
+};
+use crate::{model::Finding, story::sender, trace_values::CauseLine};
 use bellwether_oracle::oracle::traits;
 use bellwether_source::compile::{Source, SourceRange};
 use bellwether_trace::{Callee, Failure, Frame, Replay, Write};
@@ -170,12 +173,6 @@ impl TracedRun<'_> {
     fn line(&self, before: &str, range: SourceRange, after: String) -> CauseLine {
         CauseLine { before: before.to_owned(), source: self.source(range).clone(), span: range.1, after }
     }
-}
-
-/// The running statement of a frame and of each frame around it, the innermost first.
-fn sites(frame: &Frame, statement: Option<SourceRange>) -> impl Iterator<Item = (SourceRange, &Frame)> {
-    let callers = frame.ancestors().filter_map(|callee| Some((callee.call_site?, callee.parent.as_deref()?)));
-    statement.map(|range| (range, frame)).into_iter().chain(callers)
 }
 
 fn contains(outer: SourceRange, inner: SourceRange) -> bool {

@@ -1,5 +1,6 @@
-//! The views of a source trace: its text, the cause of a failure, and the values beside the code.
+//! The views of a source trace: its text, its backtraces, the cause of a failure, and the values beside the code.
 
+pub(crate) mod backtrace;
 mod cause;
 mod line_values;
 mod run;

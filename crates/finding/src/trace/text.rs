@@ -1,8 +1,8 @@
 //! The text of a trace: each call with its internal and external calls, results, events and storage accesses, and the clause that
 //! decided a failure.
 
-use super::run::TracedRun;
-use crate::{call_site::is_installed, funding, model::Finding, story::sender};
+use super::{backtrace::is_installed, run::TracedRun};
+use crate::{funding, model::Finding, story::sender};
 use bellwether_evm::evm::{CONSOLE_ADDRESS, CallKind, console_text};
 use bellwether_trace::{Callee, DefinitionKind, Event, Frame, Replay, SourceStep, StepKind};
 use bellwether_world::{

@@ -2,11 +2,11 @@
 
 use super::proof::Proof;
 use crate::{
-    confirm::text_range,
     identity,
     model::{Discovery, Finding},
     story,
     summary::summarise,
+    wording::text_range,
 };
 use bellwether_oracle::oracle::{Place, Violation};
 use bellwether_source::{compile::Span, project::Level};

@@ -53,7 +53,6 @@ pub use self::{
     intent::is_harness,
     layout_change::{LAYOUT_CHANGE, is_recomputed, layout_change, namespace_fault, proxy_overlap},
     layout_collision::LAYOUT_COLLISION,
-    place::{Located, MergedCode, TracedFrames},
     property::flipped_step,
     proxy_state::{PROXY_STATE, lost_state, open_reinitializer, refused_migration},
     registry::{SAMPLED, all, enabled, find, is_attack, is_stated, only, sample_index, sampled, traits},

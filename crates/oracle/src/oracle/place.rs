@@ -13,9 +13,8 @@ mod merged;
 mod syntax;
 mod traced;
 
-pub(crate) use self::merged::Path;
-pub use self::{
-    merged::{Located, MergedCode},
+pub(crate) use self::{
+    merged::{Located, MergedCode, Path},
     traced::TracedFrames,
 };
 

@@ -262,7 +262,7 @@ impl CallStack {
         let callee = Callee::Code { definition: definition.clone(), arguments, is_entry_point };
         let call_site = call_site.filter(|_| definition.kind != DefinitionKind::Modifier);
         self.functions.push(Activation {
-            frame: steps.enter(Some(parent.clone()), call_site, callee),
+            frame: steps.enter(Some(parent.clone()), call_site, callee, Some(self.program.contract)),
             positions: vec![None; definition.variables.len()],
             definition,
             is_called: false,

@@ -253,7 +253,8 @@ impl Tracer for Recorder {
             caller.as_ref().map_or((None, None), |caller| (Some(caller.top().0.clone()), caller.top().1));
         let flow =
             DataFlow::with_calldata(caller.map(|caller| std::mem::take(&mut caller.flow.outgoing)).unwrap_or_default());
-        let frame = self.steps.enter(parent, call_site, callee);
+        let contract = program.map(|id| self.programs.get(id).contract);
+        let frame = self.steps.enter(parent, call_site, callee, contract);
         let source = program.map(|id| {
             let program = self.programs.get(id);
             let mut stack = CallStack::new(self.build.clone(), program.clone(), frame.clone(), calldata.clone());

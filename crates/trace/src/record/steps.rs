@@ -1,7 +1,7 @@
 //! [`Steps`] collects the steps of the running transaction, in bounded memory. A failure is at the end, so the first steps go.
 
 use crate::model::{Callee, Event, Frame, SourceStep, StepKind};
-use bellwether_source::compile::SourceRange;
+use bellwether_source::compile::{ContractId, SourceRange};
 use std::{
     collections::VecDeque,
     sync::{Arc, OnceLock},
@@ -40,10 +40,11 @@ impl Steps {
         parent: Option<Arc<Frame>>,
         call_site: Option<SourceRange>,
         callee: Callee,
+        contract: Option<ContractId>,
     ) -> Arc<Frame> {
         let depth = parent.as_ref().map_or(0, |parent| parent.depth + 1);
-        let frame =
-            Arc::new(Frame { parent, depth, call_site, callee, first_step: self.count(), ending: OnceLock::new() });
+        let first_step = self.count();
+        let frame = Arc::new(Frame { parent, depth, call_site, callee, contract, first_step, ending: OnceLock::new() });
         self.push(StepKind::Entry, frame.clone(), None);
         frame
     }

@@ -29,9 +29,9 @@ const MAX_KNOWN: usize = 4096;
 
 /// An expression of a known kind, or else any range in a function.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Located {
-    pub range: SourceRange,
-    pub kind: Option<NodeKind>,
+pub(crate) struct Located {
+    pub(crate) range: SourceRange,
+    pub(crate) kind: Option<NodeKind>,
 }
 
 impl Located {
@@ -49,7 +49,7 @@ impl Located {
 
 /// The execution path of a frame, up to some basic block.
 #[derive(Debug, Clone, Copy)]
-pub struct Path<'a> {
+pub(crate) struct Path<'a> {
     pub(crate) build: &'a Build,
     pub(crate) programs: &'a Programs,
     /// All blocks that the transaction entered.
@@ -79,7 +79,7 @@ type Key = (ProgramId, Option<[u8; 4]>, Located, Vec<BacktraceStep>);
 
 /// Resolves the locations of one build.
 #[derive(Debug, Default)]
-pub struct MergedCode {
+pub(crate) struct MergedCode {
     /// The ranges that have code in each program.
     compiled: BTreeMap<ProgramId, OnceLock<BTreeSet<SourceRange>>>,
     known: BTreeMap<Key, Located>,
@@ -88,7 +88,7 @@ pub struct MergedCode {
 impl MergedCode {
     /// The expression that actually ran, given that the source map shows `mapped` in the last block of `path`. Returns
     /// the whole function if several of its expressions fit.
-    pub fn original(&mut self, path: &Path<'_>, mapped: Located) -> Located {
+    pub(crate) fn original(&mut self, path: &Path<'_>, mapped: Located) -> Located {
         if !path.build.contract(path.programs.get(path.program).contract).is_optimized() {
             return mapped;
         }
