@@ -4,18 +4,25 @@ local M = {}
 
 local say = require('bellwether')._say
 
+-- Not `bellwether`, which users may define for their own configurations.
+local ADAPTER = 'bellwether-lsp'
+
 --- Runs the adapter from the executable of the language server.
 --- @param client vim.lsp.Client
---- @param trusted boolean
+--- @param configuration table
 --- @return table
-local function adapter(client, trusted)
+local function adapter(client, configuration)
   local command = client.config.cmd
   return {
     type = 'executable',
     command = type(command) == 'table' and command[1] or 'bellwether',
-    args = trusted and { 'dap', '--trust' } or { 'dap' },
+    args = configuration.trusted and { 'dap', '--trust' } or { 'dap' },
     -- A launch waits for solc.
     options = { initialize_timeout_sec = 600 },
+    -- This runs after nvim-dap has expanded each `${…}`, which a finding may have from the workspace.
+    enrich_config = function(_, run)
+      run(vim.tbl_extend('force', configuration, { type = ADAPTER }))
+    end,
   }
 end
 
@@ -37,8 +44,8 @@ function M.start(command, context)
       say(error.message, vim.log.levels.WARN)
       return
     end
-    -- Not `dap.run`, which would evaluate a `${…}` that a finding has from the workspace.
-    dap.launch(adapter(client, configuration.trusted), configuration, {})
+    dap.adapters[ADAPTER] = adapter(client, configuration)
+    dap.run({ type = ADAPTER, request = 'launch', name = configuration.name })
   end)
 end
 
