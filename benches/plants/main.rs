@@ -1,6 +1,6 @@
 //! Counts the assertions in real projects that an executable breaks, with one worker and the default oracles.
 //!
-//! `cargo bench --bench plants -- EXECUTABLE FOLDER [--held-out] [--seeds N] [--executions N]`
+//! `cargo bench --bench plants -- EXECUTABLE FOLDER [--held-out] [--only NAMES] [--seeds N] [--executions N | --seconds N]`
 //!
 //! `projects/NAME.json` lists the assertions of `FOLDER/NAME`, and says how to prepare that copy of the project. They are
 //! inserted there, and stay. `projects/NAME.t.sol` proves each one breakable; the fuzzer does not get it.
@@ -21,7 +21,7 @@ use support::{
     report::{line, say},
 };
 
-const USAGE: &str = "usage: cargo bench --bench plants -- EXECUTABLE FOLDER [--held-out] [--seeds N] [--executions N]";
+const USAGE: &str = "usage: cargo bench --bench plants -- EXECUTABLE FOLDER [--held-out] [--only NAMES] [--seeds N] [--executions N | --seconds N]";
 
 #[derive(Deserialize)]
 struct List {
@@ -58,7 +58,11 @@ fn main() -> ExitCode {
 fn run() -> Result<(), Box<dyn Error>> {
     let mut arguments = Arguments::of_process();
     let (held_out, seeds) = (arguments.flag("--held-out"), arguments.seeds()?);
-    let executions = arguments.number("--executions", 100_000)?;
+    let only = arguments.list("--only")?;
+    let budget = match arguments.number("--seconds", 0)? {
+        0 => format!("--executions {}", arguments.number("--executions", 100_000)?),
+        seconds => format!("--seconds {seconds}"),
+    };
     let [executable, folder] = arguments.paths()?;
     let files = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/plants/projects"))?;
     let files = BTreeSet::from_iter(files.flatten().map(|entry| entry.path()));
@@ -67,10 +71,11 @@ fn run() -> Result<(), Box<dyn Error>> {
     let (mut broken, mut all) = (0, 0);
     for file in files.iter().filter(|file| file.extension().is_some_and(|extension| extension == "json")) {
         let list: List = serde_json::from_slice(&fs::read(file)?)?;
-        if list.held_out != held_out {
+        let name = file.file_stem().unwrap_or_default();
+        let is_chosen = only.is_empty() || only.iter().any(|chosen| name == chosen.as_str());
+        if list.held_out != held_out || !is_chosen {
             continue;
         }
-        let name = file.file_stem().unwrap_or_default();
         let root = folder.join(name);
         for plant in &list.plants {
             insert(&root, plant).map_err(|error| format!("{}: {error}", root.join(&plant.file).display()))?;
@@ -78,7 +83,7 @@ fn run() -> Result<(), Box<dyn Error>> {
         for seed in seeds.clone() {
             let mut missed = Vec::from_iter(&list.plants);
             for contract in BTreeSet::from_iter(list.plants.iter().map(|plant| &plant.contract)) {
-                let found = failing_assertions(&executable, &root, contract, seed, executions)?;
+                let found = failing_assertions(&executable, &root, contract, seed, &budget)?;
                 missed
                     .retain(|plant| plant.contract != *contract || !found.contains(&(plant.file.clone(), plant.line)));
             }
@@ -110,10 +115,9 @@ fn failing_assertions(
     root: &Path,
     contract: &str,
     seed: u64,
-    executions: u64,
+    budget: &str,
 ) -> Result<Vec<(String, usize)>, String> {
-    let options =
-        format!("--trust --format json --workers 1 --contract {contract} --seed {seed} --executions {executions}");
+    let options = format!("--trust --format json --workers 1 --contract {contract} --seed {seed} {budget}");
     let output = Command::new(executable).arg("fuzz").arg(root).args(options.split(' ')).output();
     let output = output.map_err(|error| format!("{}: {error}", executable.display()))?;
     let report: Report = serde_json::from_slice(&output.stdout)

@@ -68,6 +68,7 @@ impl<'a> Editor<'a> {
         let mut options = json!({ "workers": 1, "seed": arguments.seed, "diff.enabled": !arguments.without_diff });
         if arguments.hovers {
             options["calmByDefault"] = json!(true);
+            options["hoverOnLine"] = json!(true);
         }
         if arguments.trust {
             options["trusted"] = json!(true);
@@ -237,14 +238,9 @@ impl<'a> Editor<'a> {
             std::thread::sleep(2 * POLL);
         }
         let broken = self.tests_that_are("failed").into_iter().find(|test| !failed_before.contains(&test["id"]));
+        // The finding is at the test, or at an assertion of the contract.
         let hover = broken.map(|test| {
-            let place = if test["failure"].is_object() { &test["failure"] } else { &test["location"] };
-            self.client.open(Path::new(place["uri"].as_str().unwrap().trim_start_matches("file://")));
-            let params = json!({ "textDocument": { "uri": place["uri"] }, "position": place["range"]["start"] });
-            self.client.request("textDocument/hover", params)["contents"]["value"]
-                .as_str()
-                .unwrap_or_default()
-                .to_owned()
+            self.hover_at(&test["location"]).or_else(|| self.hover_at(&test["failure"])).unwrap_or_default()
         });
         let built = self.save_and_build(&path, &original);
         while self.time_since(&built) < LIMIT / 2 && !self.is_idle_since(built.statuses) {
@@ -252,6 +248,12 @@ impl<'a> Editor<'a> {
             self.client.discard_unread();
         }
         Observed { hover, most_lens_changes: changes.into_values().max().unwrap_or(0) }
+    }
+
+    fn hover_at(&mut self, place: &Value) -> Option<String> {
+        self.client.open(Path::new(place["uri"].as_str()?.trim_start_matches("file://")));
+        let params = json!({ "textDocument": { "uri": place["uri"] }, "position": place["range"]["start"] });
+        self.client.request("textDocument/hover", params)["contents"]["value"].as_str().map(str::to_owned)
     }
 
     fn tests_that_are(&mut self, state: &str) -> Vec<Value> {
