@@ -60,58 +60,58 @@ fn a_trace_shows_nested_calls_storage_and_logs() {
     let sequence = Sequence { setup: harness.setup.clone(), transactions: calls.iter().map(call).collect() };
     expect![[r#"
         1. owner: new Token() → ok  (A.sol:5)
-           balances[owner]: 0 → 100
+           balances[owner]: 0 → 100  (A.sol:9)
         2. owner: new Token() → ok  (A.sol:5)
-           balances[owner]: 0 → 100
+           balances[owner]: 0 → 100  (A.sol:9)
         3. owner: new Pool(token2) → ok  (A.sol:19)
            reads token is address(0)
-           token: address(0) → token2
+           token: address(0) → token2  (A.sol:21)
         4. owner: fund{value: 60 wei}() → ok  (A.sol:22)
            reads total is 0, open is false
-           total: 0 → 60
-           open: false → true
+           total: 0 → 60  (A.sol:22)
+           open: false → true  (A.sol:22)
         5. alice: pay(alice, 10) → ok  (A.sol:23)
            reads token is token2
            calls token2.send(alice, 10) → revert TooMuch(10, 0)
              reads balances[pool] is 0
            reads note is ""
-           note: "" → "refused"
+           note: "" → "refused"  (A.sol:24)
            delegates to Half.half(10) → 5
            reads total is 60, open is true
-           total: 60 → 55
+           total: 60 → 55  (A.sol:25)
         6. owner: token2.send(pool, 50) → ok  (A.sol:10)
            reads balances[owner] is 100
-           balances[owner]: 100 → 50
+           balances[owner]: 100 → 50  (A.sol:12)
            reads balances[pool] is 0
-           balances[pool]: 0 → 50
+           balances[pool]: 0 → 50  (A.sol:13)
            emits Sent(from: owner, to: pool, amount: 50)
         7. alice: pay(alice, 30) → ok  (A.sol:23)
            reads token is token2
            calls token2.send(alice, 30) → true
              reads balances[pool] is 50
-             balances[pool]: 50 → 20
+             balances[pool]: 50 → 20  (A.sol:12)
              reads balances[alice] is 0
-             balances[alice]: 0 → 30
+             balances[alice]: 0 → 30  (A.sol:13)
              emits Sent(from: pool, to: alice, amount: 30)
            reads note is "refused"
-           note: "refused" → "paid"
+           note: "refused" → "paid"  (A.sol:24)
            delegates to Half.half(30) → 15
            reads total is 55, open is true
-           total: 55 → 40
+           total: 55 → 40  (A.sol:25)
         8. alice: pay(alice, 20) → revert "too little is left"  (A.sol:23)
            reads token is token2
            calls token2.send(alice, 20) → true
              reads balances[pool] is 20
-             balances[pool]: 20 → 0
+             balances[pool]: 20 → 0  (A.sol:12)
              reads balances[alice] is 30
-             balances[alice]: 30 → 50
+             balances[alice]: 30 → 50  (A.sol:13)
              emits Sent(from: pool, to: alice, amount: 20)
            reads note is "paid"
-           note: stays "paid"
+           note: stays "paid"  (A.sol:24)
            delegates to Half.half(20) → 10
            reads total is 40, open is true
-           total: 40 → 30
-           decided at A.sol:26: `open && total >= 40` was false
+           total: 40 → 30  (A.sol:25)
+           decided at A.sol:26: `total >= 40` was false (`30 >= 40`)
     "#]]
     .assert_eq(&trace(&harness, &sequence));
 }

@@ -59,6 +59,7 @@ fn the_text_report_has_findings_calls_and_contracts() {
               --> ./Counter.sol:6:38
                |     function check() external view { assert(n != 5); }
                = 5 != 5: n is 5
+               = n became 5 at Counter.sol:5, in add(5)
               1. owner: new Counter() → ok
               2. owner: add(5) → ok
                    n: 0 → 5
@@ -115,11 +116,12 @@ fn a_saved_finding_is_replayed_until_it_is_fixed() {
             still fails: Counter.sol:6: assertion can fail: add(5), check()
             assertion can fail
             Counter.sol:6, assertion, finding 29a30643673cf355
+            `n` became 5 at Counter.sol:5, in `add(5)`
 
             1. owner: new Counter() → ok  (Counter.sol:3)
             2. owner: add(5) → ok  (Counter.sol:5)
                reads n is 0
-               n: 0 → 5
+               n: 0 → 5  (Counter.sol:5)
             3. owner: check() → panic 0x01: assertion failed  (Counter.sol:6)
                reads n is 5
                decided at Counter.sol:6: `n != 5` was false (`5 != 5`)

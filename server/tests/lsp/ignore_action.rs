@@ -25,8 +25,8 @@ fn a_suppression_needs_a_reason_and_is_reported_once_unused() {
     assert_eq!(summary(&found), ["6: 1: assertion can fail: check(5)"]);
 
     // The action writes a comment without a reason, which ignores nothing.
-    let params =
-        json!({ "textDocument": { "uri": uri(&file) }, "range": found[0]["range"], "context": { "diagnostics": [] } });
+    let context = json!({ "diagnostics": [], "only": ["quickfix"] });
+    let params = json!({ "textDocument": { "uri": uri(&file) }, "range": found[0]["range"], "context": context });
     let actions = client.request("textDocument/codeAction", params);
     let titles: Vec<&str> = actions.as_array().unwrap().iter().map(|it| it["title"].as_str().unwrap()).collect();
     assert_eq!(titles, ["Generate regression test", "Ignore this finding…"]);

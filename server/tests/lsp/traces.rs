@@ -26,8 +26,8 @@ fn a_finding_is_replayed_for_its_trace_and_copied_as_json() {
     let found = client.diagnostics(&file);
     let id = &found[0]["data"];
 
-    let params =
-        json!({ "textDocument": { "uri": uri(&file) }, "range": found[0]["range"], "context": { "diagnostics": [] } });
+    let context = json!({ "diagnostics": [], "only": ["quickfix"] });
+    let params = json!({ "textDocument": { "uri": uri(&file) }, "range": found[0]["range"], "context": context });
     let actions = client.request("textDocument/codeAction", params);
     let own = actions.as_array().unwrap().iter().filter(|action| action.get("edit").or(action.get("data")).is_none());
     let own: Vec<&Value> = own.map(|action| &action["command"]).collect();

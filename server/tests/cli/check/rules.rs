@@ -43,6 +43,28 @@ fn a_rule_that_the_base_breaks_is_not_held_against_an_edit() {
 }
 
 #[test]
+fn a_flag_that_shares_a_slot_with_the_pause_is_no_lock() {
+    const SALE: &str = "contract Sale {
+    bool paused;
+    bool isLate;
+    uint sold;
+    uint early;
+    function pause(bool on) external { paused = on; }
+    function setLate(bool on) external { isLate = on; }
+    function buy(uint8 count) external {
+        require(!paused);
+        sold += count;
+        if (!isLate) early += count;
+    }
+}";
+    let repository = Repository::of(&[("src/Sale.sol", SALE)]);
+    repository.edit("src/Sale.sol", "if (!isLate) ", "");
+    assert_says(check(&repository, ""), 0, &["check passed"]);
+    repository.edit("src/Sale.sol", "require(!paused);", "");
+    assert_says(check(&repository, ""), 1, &["while `paused` is true"]);
+}
+
+#[test]
 fn a_base_that_does_not_deploy_has_no_rules_and_says_so() {
     let refusal = "constructor() { revert(); }";
     let repository =
