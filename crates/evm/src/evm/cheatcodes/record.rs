@@ -34,7 +34,12 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
         unsupported("stopAndReturnDebugTraceRecording()", "DebugStep[]", "single instructions are not recorded"),
         ignored("pauseTracing()", "", journal::nothing, "Tests cannot read traces."),
         ignored("resumeTracing()", "", journal::nothing, ""),
-        ignored("breakpoint(string)", "", journal::nothing, "There is no debugger."),
+        ignored(
+            "breakpoint(string)",
+            "",
+            journal::nothing,
+            "The debugger stops only at the breakpoints of the editor.",
+        ),
         ignored("breakpoint(string,bool)", "", journal::nothing, ""),
     ],
 };
