@@ -317,16 +317,21 @@ impl CreatedNames {
                 Some(&harness.build.contract(harness.programs.get(program).contract).name)
             };
             let Some(plain) = kind.map(|id| &harness.calls.instance(id).name).or_else(recognised) else { continue };
-            let is_free = |name: &String| {
-                self.created.values().all(|(_, taken)| taken != name)
-                    && harness.calls.named(name).is_none_or(|id| Some(id) == kind)
-            };
-            let name =
-                std::iter::once(plain.clone()).chain((2..).map(|number| format!("{plain}{number}"))).find(is_free);
-            self.created.insert(at, (kind, name.unwrap_or_default()));
+            self.add(harness, at, kind, plain);
         }
         self.record_implementations(harness, state);
         self.state = Some(state.clone());
+    }
+
+    /// Names a contract, with a number if the plain name is taken.
+    pub(super) fn add(&mut self, harness: &Harness, address: Address, kind: Option<InstanceId>, plain: &str) {
+        let is_free = |name: &String| {
+            self.created.values().all(|(_, taken)| taken != name)
+                && harness.calls.named(name).is_none_or(|id| Some(id) == kind)
+        };
+        let name =
+            std::iter::once(plain.to_owned()).chain((2..).map(|number| format!("{plain}{number}"))).find(is_free);
+        self.created.insert(address, (kind, name.unwrap_or_default()));
     }
 
     /// Names `staking2` as `stakingImplementation`, if a proxy starts with it.

@@ -76,6 +76,9 @@ impl Finding {
             {
                 lines.remove(0);
             }
+            // A test goes on after an assertion that only sets a flag.
+            let check = self.failing_check().filter(|_| !failure.is_revert).map(|check| run.fails_at(check));
+            lines.splice(..0, check.filter(|line| !is_own_line(line)));
             lines
         })
     }
@@ -123,7 +126,7 @@ impl TracedRun<'_> {
         // An assertion of a test library says all in its message.
         if let Some(site) = own_site.filter(|_| self.source(range).is_test || !self.is_in_production_call(&step.frame))
         {
-            return vec![self.line("fails at ", site, format!(": `{}`", self.code(site)))];
+            return vec![self.fails_at(site)];
         }
         let why = match (&failure.decision, failure.missing_code) {
             (Some(decision), _) => format!(": {}", self.decision(decision)),
@@ -134,6 +137,10 @@ impl TracedRun<'_> {
         };
         let called_from = own_site.map(|site| self.line("called from ", site, format!(": `{}`", self.code(site))));
         [self.line("reverts at ", range, why)].into_iter().chain(called_from).collect()
+    }
+
+    fn fails_at(&self, check: SourceRange) -> CauseLine {
+        self.line("fails at ", check, format!(": `{}`", self.code(check)))
     }
 
     /// Whether the call of an account around a frame is one of a contract that is not a test.
@@ -149,7 +156,7 @@ impl TracedRun<'_> {
         let (site, frame) = of_production
             .or_else(|| all().find(|(site, _)| !is_installed(self.source(*site))))
             .or_else(|| all().next())?;
-        let changes = self.changes(write.transaction, (write.address, write.slot), write.old, write.new);
+        let changes = self.changes(write.transaction, &write.frame, (write.address, write.slot), write.old, write.new);
         let verb = if write.old == Some(write.new) { "was set to" } else { "became" };
         let changes =
             Vec::from_iter(changes.iter().take(2).map(|change| format!("`{}` {verb} {}", change.name, change.after)));

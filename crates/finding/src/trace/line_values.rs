@@ -45,7 +45,7 @@ impl TracedRun<'_> {
                         self.add(&mut lines, range, name.clone(), label);
                     }
                     (Event::Write { address, slot, old, new }, Some(range)) if *old != Some(*new) => {
-                        for change in self.changes(end.transaction, (*address, *slot), *old, *new) {
+                        for change in self.changes(end.transaction, &step.frame, (*address, *slot), *old, *new) {
                             let label = format!("{}: {} → {}", change.name, change.before, change.after);
                             self.add(&mut lines, range, change.name, label);
                         }

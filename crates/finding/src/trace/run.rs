@@ -7,7 +7,7 @@ use crate::{
 };
 use alloy_primitives::Address;
 use bellwether_evm::evm::CHEATCODE_ADDRESS;
-use bellwether_trace::{Replay, SourceTrace};
+use bellwether_trace::{Callee, Replay, SourceTrace, StepKind};
 use bellwether_world::{
     harness::{Action, ExecutedStep, Harness},
     input::print::Names,
@@ -43,6 +43,7 @@ impl<'a> TracedRun<'a> {
             created.record(harness, step.after);
             headlines.push(Headline::of(harness, step, &|address| account(harness, &created, address)));
         });
+        name_undone_contracts(harness, &trace, &mut created);
         Self { replay, trace, headlines, created, signatures: Signatures::of(&harness.build) }
     }
 
@@ -85,6 +86,18 @@ impl Headline {
             call,
             is_funding: is_funding(harness, step),
             console: step.executor.observation().console.clone(),
+        }
+    }
+}
+
+/// No state has the contracts that a failing call creates, so they are named after the code that runs there.
+fn name_undone_contracts(harness: &Harness, trace: &SourceTrace, created: &mut CreatedNames) {
+    let failed = trace.transactions.iter().filter(|traced| !traced.succeeded);
+    for step in failed.flat_map(|traced| &traced.steps).filter(|step| step.kind == StepKind::Entry) {
+        if let (Callee::Account(call), Some(contract)) = (&step.frame.callee, step.frame.contract)
+            && created.account(harness, call.target).is_none()
+        {
+            created.add(harness, call.target, None, &trace.build.contract(contract).name);
         }
     }
 }

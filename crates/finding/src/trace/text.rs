@@ -170,12 +170,12 @@ impl TracedRun<'_> {
         let owner = delegated.map(|(_, call)| format!("{}: ", sender(&names, call.target))).unwrap_or_default();
         match event {
             Event::Read { address, slot, word } => {
-                let held = self.held(*address, *slot, *word);
+                let held = self.held(&step.frame, *address, *slot, *word);
                 Vec::from_iter(held.map(|held| format!("reads {owner}{}", held.join(&format!(", {owner}")))))
             }
             Event::Write { address, slot, old, new } => {
                 let place = step.range.map(|range| format!("  ({})", self.location(range))).unwrap_or_default();
-                let changes = self.changes(transaction, (*address, *slot), *old, *new).into_iter();
+                let changes = self.changes(transaction, &step.frame, (*address, *slot), *old, *new).into_iter();
                 let lines = changes.map(|change| match change.before == change.after && *old == Some(*new) {
                     true => format!("{owner}{}: stays {}{place}", change.name, change.after),
                     false => format!("{owner}{}: {} → {}{place}", change.name, change.before, change.after),

@@ -77,12 +77,13 @@ impl TracedRun<'_> {
     pub(super) fn changes(
         &self,
         transaction: usize,
+        frame: &Frame,
         (address, slot): (Address, U256),
         old: Option<U256>,
         new: U256,
     ) -> Vec<Change> {
         let old = old.unwrap_or_else(|| self.trace.transactions[transaction].before.slot(address, slot));
-        let changes = self.with_slots(address, |slots| {
+        let changes = self.with_slots(frame, address, |slots| {
             if old != new {
                 return slots.describe(slot, old, new);
             }
@@ -92,16 +93,21 @@ impl TracedRun<'_> {
     }
 
     /// The variables in a slot with their values: `total is 5, open is true`.
-    pub(super) fn held(&self, address: Address, slot: U256, word: U256) -> Option<Vec<String>> {
+    pub(super) fn held(&self, frame: &Frame, address: Address, slot: U256, word: U256) -> Option<Vec<String>> {
         let describe = |(name, value): (String, String)| {
             if is_self_evident(&name, &value) { name } else { format!("{name} is {value}") }
         };
-        self.with_slots(address, |slots| slots.held(slot, word).into_iter().map(describe).collect())
+        self.with_slots(frame, address, |slots| slots.held(slot, word).into_iter().map(describe).collect())
     }
 
     /// `None` for attackers and mocks, whose scripts the call already shows.
-    fn with_slots<T>(&self, address: Address, read: impl FnOnce(&Slots<'_>) -> T) -> Option<T> {
-        let layout = self.created.storage(self.replay.harness, address)?.layout;
+    fn with_slots<T>(&self, frame: &Frame, address: Address, read: impl FnOnce(&Slots<'_>) -> T) -> Option<T> {
+        let of_world = self.created.storage(self.replay.harness, address)?.layout;
+        // The world does not know a contract that a test creates, or what runs behind its proxy.
+        let storage = |frame: &Frame| frame.message().map(|(_, call)| call.target);
+        let running = frame.ancestors().take_while(|outer| storage(outer) == storage(frame));
+        let of_code = running.filter_map(|outer| self.trace.build.contract(outer.contract?).storage.as_deref());
+        let layout = of_world.into_iter().chain(of_code).find(|layout| !layout.storage.is_empty()).or(of_world);
         Some(read(&Slots::new(layout, &self.trace.preimages, &|address| self.name(address))))
     }
 

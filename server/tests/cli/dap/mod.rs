@@ -187,6 +187,37 @@ contract ClockTest {
 }
 
 #[test]
+fn a_proxy_that_the_failing_test_creates_has_a_name_and_named_storage() {
+    const TILL: &str = "pragma solidity ^0.8.20;
+contract Till {
+    mapping(uint256 => uint256) cash;
+    function put(uint256 drawer) external { cash[drawer] = 9; }
+    function close(uint256 drawer) external view { require(cash[drawer] == 0); }
+}
+contract Forwarder {
+    address immutable code = address(new Till());
+    fallback() external {
+        (bool ok,) = code.delegatecall(msg.data);
+        require(ok);
+    }
+}
+contract TillTest {
+    function test_close() public {
+        Till till = Till(address(new Forwarder()));
+        till.put(2);
+        till.close(2);
+    }
+}
+";
+    let project = Project::files(&[("foundry.toml", ""), ("test/Till.t.sol", TILL)]);
+    let stopped = start(&project).launch(json!({ "test": "TillTest.test_close" }));
+    expect![[r#"
+        reverts at test/Till.t.sol:5: cash[drawer] == 0 was false (9 == 0)
+        cash[2] became 9 at test/Till.t.sol:4, in Till.put(2)"#]]
+    .assert_eq(stopped["text"].as_str().unwrap());
+}
+
+#[test]
 fn a_run_of_more_than_ten_million_steps_keeps_its_end() {
     let project = shop("");
     let mut adapter = start(&project);
