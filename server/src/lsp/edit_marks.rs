@@ -58,6 +58,12 @@ fn broken_rule(results: &Results, documents: &Documents, edit: &Edit) -> Option<
     Some(Diagnostic { related_information: Some(vec![related]), ..mark(range, DiagnosticSeverity::WARNING, message) })
 }
 
+/// The edits that the calls of a finding run, if it has come with a save.
+pub(super) fn edits_behind<'a>(results: &'a Results, finding: &'a Finding) -> impl Iterator<Item = &'a Edit> {
+    let is_new = results.introduced_findings().any(|new| new.id == finding.id);
+    results.edits().filter(move |edit| is_new && runs(finding, edit))
+}
+
 /// An annotation, an invariant, or an assertion of production code outside the edited function.
 fn is_rule(finding: &Finding, edit: &Edit) -> bool {
     let property = finding.sequence.transactions.last().and_then(|last| finding.harness.calls.property(last.call));

@@ -58,6 +58,9 @@ fn only_the_contract_and_edited_or_failing_functions_have_lenses_and_the_edit_is
     save(&mut client, &project, &POOL.replace("* 2", "* 3"));
     let is_mark = |it: &Value| it["range"]["start"]["line"] == 6 && it["relatedInformation"].is_array();
     client.diagnostics_with(&file, "a mark at the edit", |shown| shown.iter().any(is_mark));
+    let at_assertion = json!({ "textDocument": { "uri": uri(&file) }, "position": { "line": 13, "character": 15 } });
+    let hover = client.request("textDocument/hover", at_assertion)["contents"]["value"].to_string();
+    assert!(hover.contains("runs the edit at") && hover.contains("Pool.sol:7"), "{hover}");
     let has_settled = |lens: &String| lens.ends_with("behaviour changed");
     crate::client::poll::poll_until("the verdict on the edit", || lenses(&mut client, &file).iter().any(has_settled));
     expect![[r#"

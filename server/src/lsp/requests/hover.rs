@@ -5,10 +5,12 @@ use crate::lsp::{
     behaviour,
     coverage::{UnreachedLine, unreached_at},
     documents::{Documents, TrackedRange},
+    edit_marks::edits_behind,
     mutants,
     view::View,
 };
-use bellwether_finding::{Finding, StoryStep, escape_markdown, told_setup_calls};
+use bellwether_diff::Edit;
+use bellwether_finding::{CauseLine, Finding, StoryStep, escape_markdown, told_setup_calls};
 use bellwether_report::counted;
 use bellwether_source::compile::{Source, Span};
 use bellwether_world::harness::{Harness, Member};
@@ -17,6 +19,9 @@ use tower_lsp_server::ls_types::{Hover, HoverContents, MarkupContent, MarkupKind
 
 /// The note on a stale finding.
 const STALE: &str = "Edited since this was found: the next build shows whether it still fails.";
+
+/// The most edits that a hover names. Heuristic.
+const MAX_EDITS: usize = 2;
 
 /// The hover at a position.
 pub(crate) fn hover(view: &View, path: &Path, position: Position) -> Option<Hover> {
@@ -135,7 +140,8 @@ fn render(finding: &Finding, detail: Detail, markdown: bool, view: &View) -> Str
     // A diagnostic beside the hover has the comparison, and the cause once that is known.
     let has_cause = detail != Detail::Beside || finding.known_cause().is_none();
     let compared = finding.comparison.told().filter(|_| detail != Detail::Beside).map(|compared| prose(&compared));
-    let lines = finding.cause().iter().filter(|_| has_cause).map(|line| {
+    let edits = edit_lines(finding, view);
+    let lines = finding.cause().iter().filter(|_| has_cause).chain(&edits).map(|line| {
         match link_to(&line.source, line.span, &view.documents) {
             Some(address) if markdown => {
                 format!("{}[{}](<{address}>){}", prose(&line.before), prose(&line.location()), prose(&line.after))
@@ -169,6 +175,21 @@ fn render(finding: &Finding, detail: Detail, markdown: bool, view: &View) -> Str
     let how = found(finding);
     parts.push(if markdown { format!("*{how}*") } else { how });
     parts.join("\n\n") + "\n"
+}
+
+/// Where a new finding runs edited code. Many edits would not say which one is at fault, so they are left out.
+fn edit_lines(finding: &Finding, view: &View) -> Vec<CauseLine> {
+    let edits = Vec::from_iter(view.projects.iter().flat_map(|results| edits_behind(results, finding)));
+    if edits.len() > MAX_EDITS {
+        return Vec::new();
+    }
+    let line = |edit: &Edit| CauseLine {
+        before: "runs the edit at ".to_owned(),
+        source: edit.source.clone(),
+        span: edit.changed,
+        after: format!(", in `{}`", edit.function),
+    };
+    edits.into_iter().map(line).collect()
 }
 
 /// A link to the definition of a step's function or, for a deployment, its contract.
