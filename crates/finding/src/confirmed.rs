@@ -7,7 +7,7 @@ use super::{
     trace::backtrace::{call_site, is_installed, last_own_statement},
     turning_point::{TurningPoint, turning_point},
 };
-use bellwether_evm::evm::{Executor, Status};
+use bellwether_evm::evm::{Executor, MAX_TRACE, Status};
 use bellwether_oracle::{
     experiment::Law,
     oracle::{Grounds, OracleSet, Place, Violation, function_place, traits},
@@ -69,7 +69,9 @@ impl Confirmed {
         };
         let faulty = hook.or_else(|| faulty_function(harness, &witness));
         let call_site = faulty.or_else(|| call_of_dependency(harness, violation.place, last_trace));
-        witness.failing_check = failing_check(harness, &witness.values, last_trace);
+        // The tracer would delay the finding of a long test by many times its run.
+        let is_short = executor.observation().trace.len() < MAX_TRACE;
+        witness.failing_check = failing_check(harness, &witness.values, || is_short.then(last_trace)?);
 
         behind_proxy::qualify(harness, &mut witness, sequence.transactions.last(), &executor.observation().reads);
         let turning_point = turning_point(harness, executor, oracles, (&sequence, &replay.steps), &violation);

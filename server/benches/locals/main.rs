@@ -26,6 +26,8 @@ use std::{
 
 /// The visits of each statement that are compared, over all tests.
 const VISITS: usize = 3;
+/// The most gas of a test with its probes. The trace of a longer one may lose the first visits.
+const MAX_GAS: u64 = 200_000_000;
 
 #[derive(Parser)]
 struct Arguments {
@@ -70,7 +72,8 @@ fn main() {
     for (suite, tests) in results.as_object().unwrap() {
         for (name, result) in tests["test_results"].as_object().unwrap() {
             let mut visits = visits(&result["decoded_logs"], &probes);
-            if result["status"] != "Success" || result["kind"].get("Unit").is_none() {
+            let is_short = result["kind"]["Unit"]["gas"].as_u64().is_some_and(|gas| gas < MAX_GAS);
+            if result["status"] != "Success" || !is_short {
                 continue;
             }
             visits.retain(|probe, _| compared[*probe] < VISITS);
