@@ -226,7 +226,7 @@ fn contract(text: &mut String, paint: Paint, report: &Report, contract: &Contrac
     // The annotations are listed anyway.
     if let Some(doubt) = report.doubt(contract).filter(|skip| skip.kind != SkipKind::Annotation) {
         let calls = report.furthest_calls.get(&contract.key()).map_or(&[][..], Vec::as_slice);
-        text.push_str(&doubt_with_causes(&doubt, calls, report.is_verbose));
+        text.push_str(&doubt_with_causes(doubt, calls, report.is_verbose));
     }
     text.push_str(&ReportedAnnotation::to_text(report.annotations(contract)));
     if report.targeted && contract.not_fuzzed.is_none() {

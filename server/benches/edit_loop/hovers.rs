@@ -47,7 +47,8 @@ pub(crate) fn run(arguments: &Arguments, copy: &ProjectCopy, mutants: &[Mutant],
 
 impl Named {
     fn in_hover(lines: &[&str], mutant: &Mutant, copy: &ProjectCopy) -> BTreeSet<Self> {
-        let (project, faulty) = (copy.project(), format!("[{}:{}]", mutant.file, mutant.line));
+        let project = copy.project();
+        let faulty = format!("[{}:{}]", mutant.file, mutant.shown_line(&copy.read(&mutant.file)));
         let mut named = BTreeSet::new();
         for line in lines {
             if line.contains(&faulty) {

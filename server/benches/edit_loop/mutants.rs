@@ -41,6 +41,13 @@ impl Mutant {
         Self { replacement: self.replacement.clone() + &"\n".repeat(lost), ..self.clone() }.apply(text)
     }
 
+    /// The line that stands for it. For a deleted statement, that is the next line with code.
+    pub(crate) fn shown_line(&self, text: &str) -> usize {
+        let edited = self.apply_keeping_lines(text);
+        let mut from_own_line = edited.lines().zip(1..).skip(self.line as usize - 1);
+        from_own_line.find(|(line, _)| !line.trim().is_empty()).map_or(self.line as usize, |(_, number)| number)
+    }
+
     /// Identifies it within a project.
     pub(crate) fn label(&self, text: &str) -> String {
         let edit = if self.preserves() {

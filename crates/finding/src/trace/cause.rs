@@ -133,6 +133,8 @@ impl TracedRun<'_> {
             (_, Some(account)) => {
                 format!(": it calls {}, which has no code", sender(&|address| self.name(address), account))
             }
+            // The test's statement may be a call that was expected to revert, and did not.
+            _ if self.source(range).is_test => return vec![self.fails_at(range)],
             _ => step.range.map(|statement| format!(": `{}`", self.code(statement))).unwrap_or_default(),
         };
         let called_from = own_site.map(|site| self.line("called from ", site, format!(": `{}`", self.code(site))));

@@ -167,7 +167,7 @@ impl Evaluation {
         match state.opcode() {
             // The optimizer drops a comparison with zero.
             opcode::ISZERO if run.compared.is_none() => {
-                run.compared = Some((Operator::Equal, [operands[0], U256::ZERO]))
+                run.compared = Some((Operator::Equal, [operands[0], U256::ZERO]));
             }
             opcode::JUMPI if !is_in_clause => {
                 run.compared.get_or_insert((Operator::Differ, [operands[1], U256::ZERO]));
@@ -175,7 +175,7 @@ impl Evaluation {
                 self.has_branched = span == condition.branch.span;
             }
             other if is_in_clause => {
-                run.compared = comparison(other).map(|operator| (operator, operands)).or(run.compared)
+                run.compared = comparison(other).map(|operator| (operator, operands)).or(run.compared);
             }
             _ => {}
         }
