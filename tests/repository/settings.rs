@@ -93,7 +93,13 @@ fn property(order: usize, setting: &Setting, declared: &Value) -> Value {
     let mut add = |key: &str, value: Value| drop(property.insert(key.to_owned(), value));
     let (kind, mut default) = (setting.kind, setting.default_value());
     match kind {
-        SettingKind::Boolean => add("type", json!("boolean")),
+        SettingKind::Boolean => {
+            add("type", json!("boolean"));
+            // The extension asks for this default when it starts the server.
+            if setting.key == "calm" {
+                default = json!(true);
+            }
+        }
         SettingKind::Integer { least } => {
             add("type", if unset { json!(["integer", "null"]) } else { json!("integer") });
             add("minimum", json!(least));
