@@ -8,6 +8,9 @@ mod adapter;
 #[path = "../../tests/client/mod.rs"]
 mod client;
 mod probes;
+#[allow(dead_code, reason = "shared with another benchmark")]
+#[path = "../edit_loop/process.rs"]
+mod process;
 #[path = "../../tests/support/mod.rs"]
 mod support;
 
@@ -21,7 +24,6 @@ use std::{
     fs,
     path::{Path, PathBuf},
     process::{Command, Output},
-    time::Instant,
 };
 
 /// The visits of each statement that are compared, over all tests.
@@ -93,7 +95,7 @@ fn main() {
     let mut seconds = comparison.seconds;
     seconds.sort_by(f64::total_cmp);
     let (median, longest) = (seconds[seconds.len() / 2], seconds[seconds.len() - 1]);
-    println!("{} launches with cached builds: median {median:.2} s, longest {longest:.2} s", seconds.len());
+    println!("{} launches, in CPU time without solc: median {median:.2} s, longest {longest:.2} s", seconds.len());
 }
 
 fn forge(arguments: &Arguments, copy: &Path, words: &[&str]) -> Output {
@@ -134,7 +136,10 @@ fn run_instrumented(arguments: &Arguments, copy: &Path, probes: &[Probe]) -> Val
         let built = forge(arguments, copy, &["build", &arguments.test_file]);
         if built.status.success() {
             let options = ["test", "--json", "-vv", "--fuzz-runs=1", "--match-path", &arguments.test_file];
-            return serde_json::from_slice(&forge(arguments, copy, &options).stdout).unwrap();
+            let tested = forge(arguments, copy, &options);
+            return serde_json::from_slice(&tested.stdout).unwrap_or_else(|_| {
+                panic!("forge ended with {}; if it ran out of memory, choose a file with shorter tests", tested.status)
+            });
         }
         let error = String::from_utf8_lossy(&built.stderr);
         let is_named = |probe: &Probe| error.contains(&format!("{}:{}:", probe.file, probe.line));
@@ -178,13 +183,8 @@ impl Comparison<'_> {
 
     /// Stops at each of these visits. One that the debugger does not stop at counts as not shown.
     fn debug(&mut self, test: &str, mut visits: BTreeMap<usize, Vec<Visit>>) {
-        if self.seconds.is_empty() {
-            // The first launch waits for solc.
-            drop(self.launch(test));
-        }
-        let start = Instant::now();
         let mut adapter = self.launch(test);
-        self.seconds.push(start.elapsed().as_secs_f64());
+        self.seconds.push(process::own_time(adapter.process.id()).as_secs_f64());
         adapter.go("reverseContinue");
         let files = BTreeSet::from_iter(visits.keys().map(|probe| &self.probes[*probe].file));
         loop {

@@ -9,7 +9,7 @@ use std::{
 };
 
 pub(crate) struct Adapter {
-    process: Child,
+    pub(crate) process: Child,
     output: BufReader<ChildStdout>,
     events: VecDeque<Value>,
     requests: u64,

@@ -218,6 +218,30 @@ contract TillTest {
 }
 
 #[test]
+fn code_that_compiles_only_via_ir_has_its_place_and_its_storage_but_unknown_locals() {
+    let names = Vec::from_iter((0..18).map(|index| format!("v{index}")));
+    let declarations = String::from_iter(names.iter().map(|name| format!("uint256 {name} = seed++; ")));
+    let wide = format!(
+        "pragma solidity ^0.8.20;
+contract WideTest {{
+    uint256 seed = 1;
+    function test_sum() public {{
+        {declarations}
+        require({} == 0);
+    }}
+}}",
+        names.join(" ^ ")
+    );
+    let configuration = "[profile.default]\noptimizer = true\nvia_ir = true";
+    let project = Project::files(&[("foundry.toml", configuration), ("test/Wide.t.sol", &wide)]);
+    let mut adapter = start(&project);
+    adapter.launch(json!({ "test": "WideTest.test_sum" }));
+    assert_eq!(adapter.frames()[0]["line"], 6);
+    assert_eq!(adapter.scope("Locals"), Vec::from_iter(names.into_iter().map(|name| (name, "unknown".to_owned()))));
+    assert!(adapter.evaluate("seed").unwrap().starts_with("19"));
+}
+
+#[test]
 fn a_run_of_more_than_ten_million_steps_keeps_its_end() {
     let project = shop("");
     let mut adapter = start(&project);
