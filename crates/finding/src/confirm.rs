@@ -182,7 +182,8 @@ fn describe_as_it_is(
     }
     let mut executor = harness.executor();
     executor.set_instruments(oracles.instruments());
-    let (mut replay, mut summary) = (ReplayRecord::default(), Summary::default());
+    let mut replay = ReplayRecord::default();
+    let mut summary = Summary::default();
     // The story is taken from the replay that confirms, since a setup can be slow.
     let story = describe_steps(harness, &sequence, &mut executor, |step, slots, names| {
         replay.record(harness, &sequence, step);

@@ -67,7 +67,8 @@ impl<'a> Replay<'a> {
     /// Records one step of the sequence alone, from the state before it. The steps of the setup count.
     pub fn record_one(self, index: usize, before: &Snapshot) -> Option<SourceTrace> {
         let (mut executor, recorder) = self.executor();
-        let (harness, action) = (self.world(), self.action(index)?);
+        let harness = self.world();
+        let action = self.action(index)?;
         let (outcome, after) = harness.world.act(&mut executor, &harness.calls, action, before);
         let step = ExecutedStep { action, outcome: &outcome, before, after: &after, executor: &executor, left: 0 };
         let mut recorder = recorder.borrow_mut();
@@ -85,7 +86,8 @@ impl<'a> Replay<'a> {
             .borrow_mut()
             .pause_at(traced.omitted + position.step, messages.map(|frame| frame.first_step).collect());
 
-        let (harness, action) = (self.world(), self.action(position.transaction)?);
+        let harness = self.world();
+        let action = self.action(position.transaction)?;
         harness.world.act(&mut executor, &harness.calls, action, &traced.before);
         let paused = recorder.borrow_mut().take_paused()?;
         Some(Paused { transaction: position.transaction, ..paused })

@@ -26,7 +26,9 @@ enum Named {
 pub(crate) fn run(arguments: &Arguments, copy: &ProjectCopy, mutants: &[Mutant], count: usize) {
     let print = |line: String| writeln!(std::io::stdout().lock(), "{line}").unwrap();
     let mut editor = Editor::open(copy, arguments);
-    let (mut failures, mut named, mut lens_changes) = (0, BTreeMap::<Named, usize>::new(), Vec::new());
+    let mut failures = 0;
+    let mut named = BTreeMap::<Named, usize>::new();
+    let mut lens_changes = Vec::new();
     for mutant in mutants.iter().filter(|mutant| !mutant.preserves()) {
         if failures == count {
             break;

@@ -77,8 +77,14 @@ impl Finding {
                 lines.remove(0);
             }
             // A test goes on after an assertion that only sets a flag.
-            let check = self.failing_check().filter(|_| !failure.is_revert).map(|check| run.fails_at(check));
-            lines.splice(..0, check.filter(|line| !is_own_line(line)));
+            if !failure.is_revert
+                && let Some(check) = self.failing_check()
+            {
+                let line = run.fails_at(check);
+                if !is_own_line(&line) {
+                    lines.insert(0, line);
+                }
+            }
             lines
         })
     }

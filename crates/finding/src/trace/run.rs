@@ -94,7 +94,8 @@ impl Headline {
 fn name_undone_contracts(harness: &Harness, trace: &SourceTrace, created: &mut CreatedNames) {
     let failed = trace.transactions.iter().filter(|traced| !traced.succeeded);
     for step in failed.flat_map(|traced| &traced.steps).filter(|step| step.kind == StepKind::Entry) {
-        if let (Callee::Account(call), Some(contract)) = (&step.frame.callee, step.frame.contract)
+        if let Callee::Account(call) = &step.frame.callee
+            && let Some(contract) = step.frame.contract
             && created.account(harness, call.target).is_none()
         {
             created.add(harness, call.target, None, &trace.build.contract(contract).name);

@@ -141,13 +141,12 @@ fn render(finding: &Finding, detail: Detail, markdown: bool, view: &View) -> Str
     let has_cause = detail != Detail::Beside || finding.known_cause().is_none();
     let compared = finding.comparison.told().filter(|_| detail != Detail::Beside).map(|compared| prose(&compared));
     let edits = edit_lines(finding, view);
-    let lines = finding.cause().iter().filter(|_| has_cause).chain(&edits).map(|line| {
-        match link_to(&line.source, line.span, &view.documents) {
-            Some(address) if markdown => {
-                format!("{}[{}](<{address}>){}", prose(&line.before), prose(&line.location()), prose(&line.after))
-            }
-            _ => prose(&line.to_string()),
+    let traced = if has_cause { finding.cause() } else { &[] };
+    let lines = traced.iter().chain(&edits).map(|line| match link_to(&line.source, line.span, &view.documents) {
+        Some(address) if markdown => {
+            format!("{}[{}](<{address}>){}", prose(&line.before), prose(&line.location()), prose(&line.after))
         }
+        _ => prose(&line.to_string()),
     });
     let cause = Vec::from_iter(compared.into_iter().chain(lines));
     parts.extend((!cause.is_empty()).then(|| cause.join(if markdown { "  \n" } else { "\n" })));
