@@ -3,7 +3,7 @@
 use crate::{output, user_file};
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether_finding::{BEHAVIOUR, ignored_lines};
-use bellwether_syntax::{LineIndex, outline};
+use bellwether_syntax::{LineIndex, Span, has_exact_outline, outline};
 use std::{path::Path, process::ExitCode};
 
 /// Options of `bellwether accept`.
@@ -31,8 +31,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         output::line(&format!("{place} is already accepted."));
         return Ok(ExitCode::SUCCESS);
     }
-    let (name, accepted) = with_comment(&text, line, &reason)
-        .with_context(|| format!("{place} is in no contract or function; give the place that the check printed"))?;
+    let (name, span) = declaration_around(&text, line).map_err(|why| anyhow!("{place} {why}"))?;
+    let name = if name.is_empty() { "this function".to_owned() } else { format!("`{name}`") };
+    let accepted = with_comment(&text, span, &reason);
     user_file::write(file, &accepted).with_context(|| format!("{} cannot be written", file.display()))?;
     output::line(&format!("Accepted the changes of {name}. Commit the comment in {} with them.", file.display()));
     Ok(ExitCode::SUCCESS)
@@ -43,15 +44,26 @@ fn parse_place(place: &str) -> Option<(&Path, u32)> {
     Some((Path::new(file), line.parse().ok()?))
 }
 
-/// The name of the innermost declaration around a line, and the text with the comment before that declaration.
-fn with_comment(text: &str, line: u32, reason: &str) -> Option<(String, String)> {
-    let (lines, contracts) = (LineIndex::new(text), outline(text));
-    let members = contracts.iter().flat_map(|contract| &contract.members);
-    let functions = members.filter_map(|member| Some((&member.name, member.function?)));
-    let mut declarations = functions.chain(contracts.iter().map(|contract| (&contract.name, contract.span)));
-    let (name, span) =
-        declarations.find(|(_, span)| (lines.line(span.start)..=lines.line(span.end)).contains(&line))?;
+/// The name and the span of the innermost function or contract around a line.
+fn declaration_around(text: &str, line: u32) -> Result<(String, Span), &'static str> {
+    let lines = LineIndex::new(text);
+    let has_line = |span: Span| (lines.line(span.start)..=lines.line(span.end)).contains(&line);
+    let contract = outline(text).into_iter().find(|contract| has_line(contract.span));
+    let contract = contract.ok_or("is in no contract or function; give the place that the check printed")?;
+    for member in contract.members {
+        if let Some(span) = member.function.filter(|span| has_line(*span)) {
+            return Ok((member.name, span));
+        }
+    }
+    // A function that is not recognised must not make this accept its whole contract.
+    if !has_exact_outline(text) && line != lines.line(contract.span.start) {
+        return Err("is in no function that could be parsed; fix the file's syntax, or write the comment yourself");
+    }
+    Ok((contract.name, contract.span))
+}
 
+/// The text with the comment before a declaration.
+fn with_comment(text: &str, span: Span, reason: &str) -> String {
     let (before, after) = text.split_at(span.start as usize);
     let own_line = before.rsplit(['\n', '\r']).next().unwrap_or_default();
     let indent = &own_line[..own_line.len() - own_line.trim_start_matches([' ', '\t']).len()];
@@ -59,6 +71,5 @@ fn with_comment(text: &str, line: u32, reason: &str) -> Option<(String, String)>
     // A comment that follows code would apply to that line alone.
     let start =
         if own_line.trim_start_matches('\u{feff}') == indent { String::new() } else { format!("{end}{indent}") };
-    let name = if name.is_empty() { "this function".to_owned() } else { format!("`{name}`") };
-    Some((name, format!("{before}{start}// bellwether-ignore {BEHAVIOUR}: {reason}{end}{indent}{after}")))
+    format!("{before}{start}// bellwether-ignore {BEHAVIOUR}: {reason}{end}{indent}{after}")
 }

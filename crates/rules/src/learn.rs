@@ -43,6 +43,8 @@ pub(crate) struct Log {
     calls: Vec<ObservedCall>,
     /// The locks at which each function has reverted.
     reverted: BTreeMap<String, BTreeSet<Lock>>,
+    /// The locks under which each function has succeeded, with or without an effect.
+    passed: BTreeMap<String, BTreeSet<Lock>>,
 }
 
 /// A rule that held, with the calls that exercised it.
@@ -91,11 +93,18 @@ pub(crate) fn try_worlds(
 
 impl Observer for Log {
     fn observe(&mut self, step: Step<'_>, _: &mut Reader<'_>) {
-        self.calls.extend(step.observed);
+        if let Some(call) = step.observed {
+            self.passed.entry(call.function.clone()).or_default().extend(call.locks.iter().copied());
+            self.calls.push(call);
+        }
     }
 
     fn observe_revert(&mut self, function: String, locks: Vec<Lock>) {
         self.reverted.entry(function).or_default().extend(locks);
+    }
+
+    fn observe_idle_success(&mut self, function: String, locks: BTreeSet<Lock>) {
+        self.passed.entry(function).or_default().extend(locks);
     }
 }
 
@@ -173,9 +182,9 @@ impl Log {
     fn locked(&self, terms: &Terms) -> Vec<Learned<'_>> {
         // A flag that only shares a slot with the deciding one does not stop the function.
         let mut blocking = self.reverted.clone();
-        for call in &self.calls {
-            if let Some(locks) = blocking.get_mut(&call.function) {
-                locks.retain(|lock| !call.locks.contains(lock));
+        for (function, locks) in &mut blocking {
+            if let Some(passed) = self.passed.get(function) {
+                locks.retain(|lock| !passed.contains(lock));
             }
         }
         let proposals = self.proposals(|call| Locked::proposed_by(call, &blocking));

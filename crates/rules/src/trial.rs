@@ -58,6 +58,10 @@ pub trait Observer {
 
     #[expect(private_interfaces, reason = "only this crate learns locks")]
     fn observe_revert(&mut self, _function: String, _locks: Vec<Lock>) {}
+
+    /// A call has succeeded without changing anything, while these locks were closed.
+    #[expect(private_interfaces, reason = "only this crate learns locks")]
+    fn observe_idle_success(&mut self, _function: String, _locks: BTreeSet<Lock>) {}
 }
 
 /// A deployment or a successful call.
@@ -335,6 +339,11 @@ impl Turn<'_> {
             if !locks.is_empty() {
                 self.observer.observe_revert(self.reader.function_name(transaction), locks);
             }
+        }
+        let is_idle = executed.outcome.status == Status::Success && executed.observed.is_none();
+        if is_idle && self.reader.harness.calls.can_change_state(transaction.call) {
+            let locks = Lock::closed(&self.reader.storage(&before.snapshot), &executed.call, &[]);
+            self.observer.observe_idle_success(self.reader.function_name(transaction), locks);
         }
         executed
     }

@@ -37,7 +37,7 @@ pub use decisions::{Decider, Decision};
 pub use declarations::{ContractDeclaration, Declarations, StructDeclaration, VariableDeclaration, is_gap};
 pub use declarations::{INITIALIZERS, namespace};
 pub use operations::{IntegerType, Operation, OperationKind};
-pub use outline::{ContractOutline, outline};
+pub use outline::{ContractOutline, has_exact_outline, outline};
 pub use placements::{
     MemberWrite, Placements, PointerPlacement, RawAccess, SlotCall, SlotConstant, SlotMention, SlotParameter,
     StructUse, WrittenHash,

@@ -36,6 +36,11 @@ pub fn outline(text: &str) -> Vec<ContractOutline> {
     parse(text, &tokens).unwrap_or_else(|| recover(&tokens))
 }
 
+/// Whether the parser reads all declarations of a text. Otherwise its outline may lack members.
+pub fn has_exact_outline(text: &str) -> bool {
+    declarations(text, &tokens(text)).is_some()
+}
+
 /// Parses a source with its function bodies blanked, so that errors in them are ignored. Offsets are preserved.
 pub(super) fn declarations(text: &str, tokens: &[Token<'_>]) -> Option<pt::SourceUnit> {
     let (mut skeleton, mut run) = (String::with_capacity(text.len()), 0);

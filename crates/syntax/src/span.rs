@@ -51,6 +51,12 @@ impl Span {
         self.start <= inner.start && inner.end <= self.end
     }
 
+    /// Whether both have a byte in common.
+    #[doc(hidden)]
+    pub const fn overlaps(self, other: Span) -> bool {
+        self.start < other.end && other.start < self.end
+    }
+
     /// The covered text. Empty if the span is out of bounds or splits a character.
     pub fn text(self, source: &str) -> &str {
         source.get(self.start as usize..self.end as usize).unwrap_or("")

@@ -56,6 +56,11 @@ fn a_flag_that_shares_a_slot_with_the_pause_is_no_lock() {
         sold += count;
         if (!isLate) early += count;
     }
+    uint bonus;
+    function reward(uint8 count) external {
+        require(!paused && count > 0);
+        if (!isLate) bonus += count;
+    }
 }";
     let repository = Repository::of(&[("src/Sale.sol", SALE)]);
     repository.edit("src/Sale.sol", "if (!isLate) ", "");
@@ -87,6 +92,9 @@ fn accept_keeps_line_endings_and_refuses_bad_input() {
     ] {
         assert_says(accept(&repository, place, reason), 2, &[error]);
     }
+    fs::write(&path, source.replace("function take", "functio take")).unwrap();
+    assert_says(accept(&repository, "src/Bank.sol:8", "why"), 2, &["in no function that could be parsed"]);
+    fs::write(&path, &source).unwrap();
     assert_says(accept(&repository, "src/Bank.sol:8", "two\nlines"), 0, &["Accepted"]);
     assert_says(accept(&repository, "src/Bank.sol:9", "again"), 0, &["is already accepted"]);
     let comment = "    // bellwether-ignore behaviour: two lines\r\n    function take";
