@@ -4,11 +4,12 @@ use super::{
     change::ChangeKind,
     lockstep::{Lockstep, PairedCall},
 };
+use alloy_primitives::Address;
 use bellwether_evm::evm::{Call, TEST_ADDRESS};
-use bellwether_oracle::experiment::{Access, Balances, Ledger};
+use bellwether_oracle::experiment::{AccessProbe, AccessTable, Attempt, Balances, Ledger};
 use bellwether_world::{
     harness::Harness,
-    input::{Sequence, Transaction},
+    input::{CallTable, Sequence, Transaction},
     world::{INITIAL_BALANCE, STRANGER, World, users},
 };
 use std::sync::Arc;
@@ -27,21 +28,38 @@ pub(super) fn opens_access(lockstep: &mut Lockstep<'_>, step: &PairedCall, trans
     {
         return false;
     }
-    let mut run = |side: usize, sender| {
-        let state = step.sides[side].before.with_balance(sender, INITIAL_BALANCE);
-        let has_succeeded = lockstep.effects(side, &state, &Call { sender, ..step.call.clone() }).succeeded();
-        (has_succeeded, lockstep.last_branches(side).to_vec())
-    };
-    let (was_open, denied) = run(0, STRANGER);
-    if was_open || !run(1, STRANGER).0 {
-        return false;
+    let by_stranger = Transaction { sender: STRANGER, ..transaction.clone() };
+    let mut table = |side| AccessTable::of(&mut StepProbe { lockstep, step, side }, [by_stranger.clone()]);
+    table(0).is_reserved(transaction.call) && table(1).is_open(transaction.call)
+}
+
+/// Repeats the call of a step on one build, with other senders.
+struct StepProbe<'l, 'a> {
+    lockstep: &'l mut Lockstep<'a>,
+    step: &'l PairedCall,
+    side: usize,
+}
+
+impl AccessProbe for StepProbe<'_, '_> {
+    type Run = ();
+
+    fn calls(&self) -> &CallTable {
+        &self.lockstep.harness.calls
     }
-    let instances = harness.calls.instances().iter().map(|instance| instance.address);
-    let accounts = World::senders().into_iter().chain([TEST_ADDRESS]).chain(harness.world.people.clone());
-    accounts.chain(instances).take(MAX_CANDIDATES).any(|holder| {
-        let (has_succeeded, passed) = run(0, holder);
-        has_succeeded && Access::of_denied(holder, &passed, &denied) == Access::Restricted
-    })
+
+    fn holders(&self) -> Vec<Address> {
+        let instances = self.calls().instances().iter().map(|instance| instance.address);
+        let people = self.lockstep.harness.world.people.iter().copied();
+        let accounts = World::senders().into_iter().chain([TEST_ADDRESS]).chain(people);
+        accounts.chain(instances).take(MAX_CANDIDATES).collect()
+    }
+
+    fn attempt(&mut self, transaction: &Transaction) -> Option<Attempt<()>> {
+        let state = self.step.sides[self.side].before.with_balance(transaction.sender, INITIAL_BALANCE);
+        let call = Call { sender: transaction.sender, ..self.step.call.clone() };
+        let has_succeeded = self.lockstep.effects(self.side, &state, &call).succeeded();
+        Some(Attempt { has_succeeded, branches: self.lockstep.last_branches(self.side).to_vec(), run: () })
+    }
 }
 
 /// Whether the last sender is a user whose address is not passed to a constructor or to a privileged call of the

@@ -2,6 +2,7 @@
 //! observables of the two runs. This layer does not know which oracle asks, or whether a divergence is a bug.
 
 mod access;
+mod access_table;
 mod balances;
 mod conformance;
 mod event;
@@ -21,6 +22,7 @@ mod token_names;
 
 pub use self::{
     access::Access,
+    access_table::{AccessProbe, AccessTable, Attempt},
     balances::Balances,
     intervention::map_accounts,
     law::{Excuse, Law},
@@ -33,7 +35,7 @@ pub use self::{
     token_names::TokenName,
 };
 pub(crate) use self::{
-    access::SenderCheck,
+    access_table::{Guard, Row},
     conformance::Conformance,
     intervention::{Amounts, Intervention, Override, Scenario, Select, map_amounts},
     observable::Observable,

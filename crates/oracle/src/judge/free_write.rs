@@ -1,8 +1,8 @@
 //! A [`FreeWrite`] is what any account can do to a variable, alone and without paying.
 
 use super::{
-    access_table::{Variable, direction},
     settings::{open_settings, overwritten},
+    subject_access::{Variable, direction},
 };
 use crate::{
     attack::{

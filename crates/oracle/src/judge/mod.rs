@@ -1,7 +1,6 @@
 //! Judges decide whether a call sequence is an exploit, by the assets and the storage that it changes. They do not know how it was
 //! found. A judge that is given an exploit's own calls returns them unchanged.
 
-mod access_table;
 pub mod arithmetic;
 pub(crate) mod assumptions;
 pub mod attacker;
@@ -20,6 +19,7 @@ mod judgement;
 pub mod jump;
 pub(crate) mod liveness;
 pub(crate) mod loss;
+pub(crate) mod lost_variable;
 pub(crate) mod operands;
 pub(crate) mod privilege;
 pub(crate) mod restrictions;
@@ -30,6 +30,7 @@ pub(crate) mod signatures;
 pub(crate) mod solvency;
 pub mod stale;
 pub(crate) mod stranded;
+mod subject_access;
 pub(crate) mod unguarded;
 
 pub(crate) use judgement::{Judgement, first_violation, judged};

@@ -4,6 +4,7 @@
 use super::{
     caveats::is_mock,
     judgement::{HELD, Judgement, judged},
+    subject_access::guard,
 };
 use crate::{
     attack::{
@@ -15,19 +16,19 @@ use crate::{
     experiment::{
         Asset, Effect,
         Intervention::{Delay, Drop, Impersonate, Replace},
-        Law, Query, Record, Run, Scenario, Select, SenderCheck, Term, magnitude,
+        Law, Query, Record, Run, Scenario, Select, Term, magnitude,
     },
     witness::{Checked::Violated, Witness},
 };
 use alloy_primitives::{Address, U256};
-use bellwether_evm::evm::{Branch, CallKind, Edge, Snapshot, TEST_ADDRESS};
-use bellwether_source::{names::is_called_initializer, project::Level};
+use bellwether_evm::evm::{Branch, CallKind, Edge, Snapshot};
+use bellwether_source::project::Level;
 use bellwether_world::{
     input::{
         Callback, CallbackAction, EnvStep, FunctionKind, InstanceId, Origin, Transaction,
         packed::{self, holds},
     },
-    world::{PROXY_SLOTS, World, attacker, is_deployer, users},
+    world::{PROXY_SLOTS, World, attacker, is_deployer, is_initializer, users},
 };
 use std::rc::Rc;
 
@@ -153,24 +154,6 @@ fn alone(lab: &mut Lab<'_>, whole: &Scenario, goal: Goal<'_>) -> Option<Scenario
     let works_for_all =
         others.all(|user| reaches(lab, &lab.vary(&scenario, &[Impersonate(own.clone(), last.sender, user)]), goal));
     works_for_all.then_some(scenario)
-}
-
-/// A privileged account that can make the call on this state, and the branch at which its run diverges from the
-/// attacker's.
-pub(super) fn guard(lab: &mut Lab<'_>, start: &Rc<Snapshot>, call: &Transaction) -> Option<(Address, Branch)> {
-    let world = &lab.harness.world;
-    let mut run = |sender| lab.runner.run(&Scenario::new(start.clone(), vec![Transaction { sender, ..call.clone() }]));
-    let denied = run(call.sender)?;
-    let deployer = if world.has_cheatcodes() { TEST_ADDRESS } else { World::owner() };
-    [deployer].into_iter().chain(world.people.iter().copied()).find_map(|holder| {
-        let held = run(holder)?;
-        let (check, branch) = SenderCheck::between(holder, &held.branches, &denied.branches)?;
-        let is_access_check = match check {
-            SenderCheck::Holder | SenderCheck::OwnEntry => !call.names(holder, &lab.harness.calls),
-            SenderCheck::Flag => held.succeeded(),
-        };
-        is_access_check.then_some((holder, branch))
-    })
 }
 
 /// Like `guard`, for a role that is vacant after setup: the deployer claims the role with a free call, but the attacker
@@ -300,21 +283,21 @@ fn rated(lab: &mut Lab<'_>, exploit: Witness, goal: Goal<'_>) -> Judgement {
         let rivals = [World::owner()].into_iter().chain(users().find(|user| *user != attacker));
         // The call may need a callback that only the attacker has.
         let rivals = rivals.chain((!first.is_plain()).then_some(attacker));
-        let name = &harness.calls.function(first.call).name;
-        let mut is_initializer = false;
-        for sender in rivals.filter(|_| is_called_initializer(name)) {
+        let (contract, function) = (harness.contract_of(first.call.target), harness.calls.function(first.call));
+        let rivals = if is_initializer(&harness.build, contract, function) { rivals.collect() } else { Vec::new() };
+        let mut works_once = false;
+        for sender in rivals {
             let twice = vec![Transaction { sender, ..first.clone() }, first.clone()];
-            is_initializer =
-                is_initializer || !lab.runner.run(&Scenario::new(scenario.start.clone(), twice))?.succeeded();
+            works_once = works_once || !lab.runner.run(&Scenario::new(scenario.start.clone(), twice))?.succeeded();
         }
         let works_as_planned = lab.as_planned(scenario, |lab, it| reaches(lab, it, goal));
-        if !is_initializer && !works_as_planned {
+        if !works_once && !works_as_planned {
             return HELD;
         }
         let is_free = scenario.calls.iter().all(|call| call.value.is_zero());
         Some(Violated(Witness {
-            initializer: is_initializer.then_some(first.call),
-            level: if is_free && !is_initializer { Level::Error } else { Level::Warning },
+            initializer: works_once.then_some(first.call),
+            level: if is_free && !works_once { Level::Error } else { Level::Warning },
             ..exploit.blaming(fault).starting(0)
         }))
     })

@@ -1,8 +1,8 @@
 //! Restrictions that a token declares but does not enforce: a lock that `transferFrom` bypasses, and a pause that stops nothing.
 
 use super::{
-    access_table::AccessTable,
     judgement::{HELD, Judgement, judged},
+    subject_access::SubjectAccess,
 };
 use crate::{
     attack::{
@@ -36,7 +36,7 @@ pub(crate) fn bypassed_lock(lab: &mut Lab<'_>, last: &Run) -> Judgement {
         let approval = Scenario::new(last.last().scenario().start, vec![approve]);
         let Some(approved) = lab.success(&approval, &[]) else { return HELD };
         let [transfer, transfer_from] = [direct.call, spend.call];
-        let access = AccessTable::of_calls(lab, approved.end(), vec![direct, spend]);
+        let access = SubjectAccess::of_calls(lab, approved.end(), vec![direct, spend]);
         if access.is_open(transfer) || !access.is_open(transfer_from) {
             return HELD;
         }
@@ -92,7 +92,7 @@ pub(crate) fn idle_pause(lab: &mut Lab<'_>, last: &Run) -> Judgement {
         let senders = [pause.sender, last.last().transaction.sender];
         let calls = others.iter().flat_map(|id| senders.map(|sender| template(lab, *id, sender)));
         let calls = calls.flat_map(|call| [sized(lab, &call, U256::ZERO), call]).collect();
-        let access = AccessTable::of_calls(lab, run.end(), calls);
+        let access = SubjectAccess::of_calls(lab, run.end(), calls);
         if !others.iter().all(|id| access.is_usable(*id)) {
             return None;
         }

@@ -1,4 +1,4 @@
-//! Missing access checks: a free call writes a variable that the contract's [`AccessTable`] protects.
+//! Missing access checks: a free call writes a variable that the contract's access table protects.
 //!
 //! | The call | is reported if |
 //! |---|---|
@@ -9,12 +9,12 @@
 //! | erases a value | that value is a role |
 
 use super::{
-    access_table::{AccessTable, Row, direction},
     caveats::has_unseen_payment,
     free_write::{FreeWrite, Mint, WriteKind, chosen_by, ignores_sender},
     judgement::{HELD, Judgement, judged},
     privilege::asks_mock_authority,
     settings::REMEDY,
+    subject_access::{SubjectAccess, direction},
 };
 use crate::{
     attack::{
@@ -24,7 +24,7 @@ use crate::{
         effects::{has_effect, is_plain},
         numbers,
     },
-    experiment::{Law, Run, Scenario, Term},
+    experiment::{Law, Row, Run, Scenario, Term},
     witness::{Checked::Violated, Witness},
 };
 use alloy_primitives::{Address, U256};
@@ -85,7 +85,7 @@ fn ignores_value(lab: &mut Lab<'_>, run: &Run) -> bool {
 fn protection(lab: &mut Lab<'_>, write: &FreeWrite) -> Option<Reason> {
     // A holder may be unable to make a write that has just been made, and a role is checked before it is erased.
     let state = if matches!(write.kind, WriteKind::Erasure) { &write.run.last().before } else { write.run.end() };
-    let access = AccessTable::of_functions(lab, state, &write.scenario.calls);
+    let access = SubjectAccess::of_functions(lab, state, &write.scenario.calls);
     match &write.kind {
         WriteKind::Mint(mint) => any_role(lab, mint, &access),
         WriteKind::Choice if ignores_sender(lab, &write.run) => restricted_setter(lab, write, &access)
@@ -98,7 +98,7 @@ fn protection(lab: &mut Lab<'_>, write: &FreeWrite) -> Option<Reason> {
     }
 }
 
-fn any_role(lab: &Lab<'_>, mint: &Mint, access: &AccessTable) -> Option<Reason> {
+fn any_role(lab: &Lab<'_>, mint: &Mint, access: &SubjectAccess) -> Option<Reason> {
     let function = name_of(lab, access.restricted().next()?);
     let loss = format!(
         "{} gets {} for nothing. `{function}` is restricted, so the contract has roles.",
@@ -109,7 +109,7 @@ fn any_role(lab: &Lab<'_>, mint: &Mint, access: &AccessTable) -> Option<Reason> 
 }
 
 /// A restricted function that only resets the variable is not a setter.
-fn restricted_setter(lab: &mut Lab<'_>, write: &FreeWrite, access: &AccessTable) -> Option<Reason> {
+fn restricted_setter(lab: &mut Lab<'_>, write: &FreeWrite, access: &SubjectAccess) -> Option<Reason> {
     let mut others = access.restricted().filter(|row| row.call.call != write.call().call);
     let setter = others.find(|row| {
         // The setter may just have written the same value again.
@@ -151,7 +151,7 @@ fn record_owner(lab: &Lab<'_>, write: &FreeWrite) -> Option<Reason> {
 }
 
 /// A restricted function looks like a role grant: it takes an account, and no number.
-fn role_grant(lab: &mut Lab<'_>, write: &FreeWrite, access: &AccessTable) -> Option<Reason> {
+fn role_grant(lab: &mut Lab<'_>, write: &FreeWrite, access: &SubjectAccess) -> Option<Reason> {
     let grant = access.restricted().find(|row| {
         row.call.arguments.iter().any(|argument| argument.as_address().is_some())
             && numbers(&lab.harness.calls, &row.call).is_empty()
@@ -182,7 +182,7 @@ fn is_indexed_by_number(lab: &mut Lab<'_>, write: &FreeWrite) -> bool {
 }
 
 /// Other functions move the variable in the same direction for free, and all of them are restricted.
-fn restricted_shifts(lab: &mut Lab<'_>, write: &FreeWrite, access: &AccessTable) -> Option<Reason> {
+fn restricted_shifts(lab: &mut Lab<'_>, write: &FreeWrite, access: &SubjectAccess) -> Option<Reason> {
     let same_way = Vec::from_iter(access.writers(write.variable).filter(|row| {
         row.call.call != write.call().call
             && row.run.as_ref().is_some_and(|run| {
@@ -190,7 +190,7 @@ fn restricted_shifts(lab: &mut Lab<'_>, write: &FreeWrite, access: &AccessTable)
                     && !lab.runner.ledger(run.last()).has_loss(&[row.call.sender])
             })
     }));
-    let writer = same_way.first().filter(|_| same_way.iter().all(|row| row.is_restricted))?;
+    let writer = same_way.first().filter(|_| same_way.iter().all(|row| row.is_restricted()))?;
     let (title, verb) = match write.is_raise() {
         true => ("anyone can raise a restricted value", "raises"),
         false => ("anyone can lower a restricted value", "lowers"),
@@ -205,7 +205,7 @@ fn restricted_shifts(lab: &mut Lab<'_>, write: &FreeWrite, access: &AccessTable)
 }
 
 /// A restricted call restores exactly the state before the write.
-fn restricted_opposite(lab: &Lab<'_>, write: &FreeWrite, access: &AccessTable) -> Option<Reason> {
+fn restricted_opposite(lab: &Lab<'_>, write: &FreeWrite, access: &SubjectAccess) -> Option<Reason> {
     let restores = |run: &Run| run.end().changes(&write.run.last().before).is_empty();
     let opposite = access.restricted().find(|row| row.run.as_ref().is_some_and(restores))?;
     let loss =
@@ -214,7 +214,7 @@ fn restricted_opposite(lab: &Lab<'_>, write: &FreeWrite, access: &AccessTable) -
 }
 
 /// After the write, a role's holder fails the check that it passed.
-fn erased_role(lab: &mut Lab<'_>, write: &FreeWrite, access: &AccessTable) -> Option<Reason> {
+fn erased_role(lab: &mut Lab<'_>, write: &FreeWrite, access: &SubjectAccess) -> Option<Reason> {
     let lost = access.restricted().find(|row| {
         let holder = row.call.sender;
         (holds(write.old_value(), holder) || is_keyed_by(holder, write.variable.1, &write.run.preimages))
@@ -225,6 +225,6 @@ fn erased_role(lab: &mut Lab<'_>, write: &FreeWrite, access: &AccessTable) -> Op
     Some(("anyone can revoke a role", loss))
 }
 
-fn name_of<'a>(lab: &Lab<'a>, row: &Row) -> &'a str {
+fn name_of<'a>(lab: &Lab<'a>, row: &Row<Run>) -> &'a str {
     &lab.harness.calls.function(row.call.call).name
 }

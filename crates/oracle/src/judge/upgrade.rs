@@ -8,10 +8,12 @@
 //! ```
 //!
 //! A new version may mean to answer differently than the old one. So a result counts as lost only if the old version and one of the last
-//! two timelines agree on it, and the upgraded proxy does not.
+//! two timelines agree on it, and the upgraded proxy does not. Every earlier call must have succeeded or reverted alike in those three,
+//! since the same arguments can mean another thing in the new version, such as another token.
 
+use super::lost_variable::LostVariable;
 use crate::witness::CallResult;
-use alloy_primitives::U256;
+use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Executor, Snapshot};
 use bellwether_world::{
     harness::{Action, Harness, Proxied},
@@ -33,8 +35,16 @@ pub struct Timelines<'a> {
     /// Those in which the new version has made all calls.
     controls: Vec<Snapshot>,
     history: Vec<Transaction>,
+    /// The slots that the migration has changed, and whether the history had changed them before.
+    migrated: Vec<MigratedSlot>,
     /// The transactions that were executed so far.
     pub runs: u64,
+}
+
+struct MigratedSlot {
+    address: Address,
+    slot: U256,
+    was_used: bool,
 }
 
 /// A result that an upgrade has changed.
@@ -42,6 +52,18 @@ pub struct Timelines<'a> {
 pub(crate) struct Loss {
     pub(crate) actual: CallResult,
     pub(crate) expected: CallResult,
+    /// `None` if no single variable explains it.
+    pub(crate) variable: Option<LostVariable>,
+}
+
+/// Why a loss may be intended.
+pub(crate) enum Excuse {
+    /// This function, which the upgrade may call, gives the result back.
+    Repair(String),
+    /// The migration assigns the variable, and only a getter shows that.
+    Assigned,
+    /// The migration sets the variable from arguments that were guessed.
+    GuessedArguments(String),
 }
 
 impl<'a> Timelines<'a> {
@@ -51,11 +73,30 @@ impl<'a> Timelines<'a> {
         let history = harness.history_on_new_version(&Sequence { setup: setup.clone(), transactions: Vec::new() });
         let genesis = harness.world.genesis.clone();
         let (upgraded, old) = (genesis.clone(), genesis.clone());
+        let (controls, migrated) = (Vec::new(), Vec::new());
         let mut timelines =
-            Self { harness, executor, upgraded, filled: None, old, controls: Vec::new(), history, runs: 0 };
+            Self { harness, executor, upgraded, filled: None, old, controls, history, migrated, runs: 0 };
         let start = timelines.run_steps(genesis, parts.start);
-        timelines.old = timelines.run_steps(start.clone(), parts.history);
-        timelines.upgraded = timelines.run_steps(timelines.old.clone(), parts.upgrade);
+        let (mut old, mut successes) = (start.clone(), Vec::new());
+        for call in parts.history.iter().filter_map(SetupStep::transaction) {
+            let (result, after) = timelines.run(&old, call);
+            old = after;
+            successes.extend(harness.on_new_version(call).map(|_| result.succeeded()));
+        }
+        let (replacement, migration) = parts.upgrade.split_at(1);
+        let replaced = timelines.run_steps(old.clone(), replacement);
+        timelines.upgraded = timelines.run_steps(replaced.clone(), migration);
+        let mut settings = Vec::new();
+        for (address, slot, before, after) in replaced.changes(&timelines.upgraded) {
+            let was_used = start.slot(address, slot) != before;
+            let moment = replaced.moment();
+            let is_clock = [moment.timestamp, moment.number].map(U256::from).contains(&after);
+            if !was_used && (is_clock || !before.is_zero()) {
+                settings.push((address, slot, after));
+            }
+            timelines.migrated.push(MigratedSlot { address, slot, was_used });
+        }
+        timelines.old = old;
 
         let (Proxied { fresh, unset, .. }, proxy) = (harness.proxied()?, harness.calls.main().address);
         let filled = unset.iter().fold(timelines.upgraded.clone(), |state, variable| variable.set_in(&state, proxy));
@@ -63,27 +104,37 @@ impl<'a> Timelines<'a> {
         timelines.runs += fresh.setup.steps().len() as u64;
         let new = fresh.set_up(timelines.executor, &fresh.setup, |_| {}).1;
         let early_upgrade = (!parts.history.is_empty()).then(|| timelines.run_steps(start, parts.upgrade));
-        let history = Vec::from_iter(timelines.history.iter().cloned().map(SetupStep::Call));
-        for control in early_upgrade.into_iter().chain(new) {
-            let state = timelines.run_steps(control, &history);
-            timelines.controls.push(state);
+        for mut control in early_upgrade.into_iter().chain(new) {
+            let mut is_alike = true;
+            for (call, has_succeeded) in timelines.history.clone().iter().zip(&successes) {
+                let (result, after) = timelines.run(&control, call);
+                is_alike &= result.succeeded() == *has_succeeded;
+                control = after;
+            }
+            // A setting or a start time that the migration assigns is meant to change results, so the controls get it too.
+            for (address, slot, word) in &settings {
+                control = control.with_slot(*address, *slot, *word);
+            }
+            timelines.controls.extend(is_alike.then_some(control));
         }
         Some(timelines)
     }
 
-    /// Makes a call in every timeline.
-    pub fn advance(&mut self, call: &Transaction) {
-        self.upgraded = self.run(&self.upgraded.clone(), call).1;
-        self.old = self.run(&self.old.clone(), call).1;
-        self.filled = self.filled.take().map(|filled| self.run(&filled, call).1);
-        for index in 0..self.controls.len() {
-            self.controls[index] = self.run(&self.controls[index].clone(), call).1;
+    /// Makes a call in every timeline. Returns false, and makes it in none, if it succeeds only with or only without the upgrade.
+    pub fn advance(&mut self, call: &Transaction) -> bool {
+        let (actual, upgraded) = self.run(&self.upgraded.clone(), call);
+        let (expected, old) = self.run(&self.old.clone(), call);
+        let is_new_function = self.harness.on_old_version(call).is_none();
+        if actual.succeeded() != expected.succeeded() && !is_new_function {
+            return false;
         }
-    }
-
-    /// Whether the upgrade has changed the result of a call.
-    pub fn loses(&mut self, call: &Transaction) -> bool {
-        self.loss(call).is_some()
+        (self.upgraded, self.old) = (upgraded, old);
+        self.filled = self.filled.take().map(|filled| self.run(&filled, call).1);
+        for control in std::mem::take(&mut self.controls) {
+            let (result, after) = self.run(&control, call);
+            self.controls.extend((result.succeeded() == actual.succeeded()).then_some(after));
+        }
+        true
     }
 
     /// A call of each getter that both versions have, for a few of the accounts and numbers in these calls.
@@ -123,6 +174,7 @@ impl<'a> Timelines<'a> {
         getters
     }
 
+    /// The result of a call, if the upgrade has changed it.
     pub(crate) fn loss(&mut self, call: &Transaction) -> Option<Loss> {
         if call.call.target != InstanceId::MAIN || !self.is_shared(call) {
             return None;
@@ -131,11 +183,18 @@ impl<'a> Timelines<'a> {
         if actual == expected || expected.0.as_ref().is_none_or(|output| self.names_implementation(output)) {
             return None;
         }
-        if !self.controls.clone().iter().any(|control| self.run(control, call).0 == expected) {
+        let control = self.controls.clone().into_iter().find(|control| self.run(control, call).0 == expected)?;
+        if self.filled.clone().is_some_and(|filled| self.run(&filled, call).0 != actual) {
             return None;
         }
-        let is_due_to_unset = self.filled.clone().is_some_and(|filled| self.run(&filled, call).0 != actual);
-        (!is_due_to_unset).then_some(Loss { actual, expected })
+        self.runs += 2;
+        Some(Loss { actual, expected, variable: LostVariable::of(self.harness, call, &self.upgraded, &control) })
+    }
+
+    /// The migration's write of a lost variable.
+    fn migrated_slot(&self, loss: &Loss) -> Option<&MigratedSlot> {
+        let (proxy, words) = (self.harness.calls.main().address, &loss.variable.as_ref()?.words);
+        self.migrated.iter().find(|it| it.address == proxy && words.iter().any(|(slot, _)| *slot == it.slot))
     }
 
     /// A function that only the new version has, and whose call in `start` gives the last of `calls` its result back.
@@ -198,12 +257,12 @@ impl<'a> Timelines<'a> {
     }
 }
 
-/// The result of the last call of a sequence, if the upgrade has changed it, and a function that gives it back.
+/// The result of the last call of a sequence, if the upgrade has changed it, and why that may be intended.
 pub(crate) fn lost_result<'a>(
     harness: &'a Harness,
     executor: &'a mut Executor,
     sequence: &Sequence,
-) -> Option<(Loss, Option<String>)> {
+) -> Option<(Loss, Option<Excuse>)> {
     let (last, earlier) = sequence.transactions.split_last()?;
     let upgrade = harness.calls.proxy_rules()?.upgrade.as_ref()?;
     // An initializer that runs again has a finding of its own.
@@ -215,22 +274,30 @@ pub(crate) fn lost_result<'a>(
         let end = sequence.setup.steps().len();
         let setup = sequence.setup.without(end.checked_sub(migration)?..end)?;
         let mut timelines = Timelines::after(harness, executor, &setup)?;
-        earlier.iter().for_each(|call| timelines.advance(call));
-        Some(timelines.loses(last))
+        Some(earlier.iter().all(|call| timelines.advance(call)) && timelines.loss(last).is_some())
     };
-    let is_due_to_migration = migration > 0 && loses_without_migration(executor) == Some(false);
 
     let mut timelines = Timelines::after(harness, executor, &sequence.setup)?;
     let upgraded = timelines.upgraded.clone();
-    earlier.iter().for_each(|call| timelines.advance(call));
-    let loss = timelines.loss(last)?;
-    // A migration may overwrite the owner's settings.
-    if is_due_to_migration && (timelines.has_owners_history() || timelines.history.is_empty()) {
+    if !earlier.iter().all(|call| timelines.advance(call)) {
         return None;
     }
-    let repair =
-        timelines.repair(&upgraded, &sequence.transactions, &loss.expected).map(|function| function.name.clone());
-    Some((loss, repair))
+    let loss = timelines.loss(last)?;
+    // A migration may overwrite the owner's settings.
+    let is_of_owner = timelines.has_owners_history() || timelines.history.is_empty();
+    if migration > 0 && is_of_owner && loses_without_migration(&mut harness.executor()) == Some(false) {
+        return None;
+    }
+    let is_getter = !harness.calls.function(last.call).can_change_state();
+    let excuse = match (timelines.migrated_slot(&loss), upgrade.guessed.first()) {
+        (Some(_), Some(guessed)) => Some(Excuse::GuessedArguments(harness.calls.function(*guessed).name.clone())),
+        (Some(slot), None) if slot.was_used && is_getter => Some(Excuse::Assigned),
+        _ => {
+            let repair = timelines.repair(&upgraded, &sequence.transactions, &loss.expected);
+            repair.map(|function| Excuse::Repair(function.name.clone()))
+        }
+    };
+    Some((loss, excuse))
 }
 
 fn first_distinct<T: PartialEq>(items: impl Iterator<Item = T>) -> Vec<T> {
