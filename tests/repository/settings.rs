@@ -91,15 +91,9 @@ fn property(order: usize, setting: &Setting, declared: &Value) -> Value {
     property.insert("order".to_owned(), json!(order));
     property.insert("scope".to_owned(), declared.get("scope").cloned().unwrap_or_else(|| json!("resource")));
     let mut add = |key: &str, value: Value| drop(property.insert(key.to_owned(), value));
-    let (kind, mut default) = (setting.kind, setting.default_value());
+    let (kind, mut default) = (setting.kind, setting.default_in_editor());
     match kind {
-        SettingKind::Boolean => {
-            add("type", json!("boolean"));
-            // The extension asks for this default when it starts the server.
-            if setting.key == "calm" {
-                default = json!(true);
-            }
-        }
+        SettingKind::Boolean => add("type", json!("boolean")),
         SettingKind::Integer { least } => {
             add("type", if unset { json!(["integer", "null"]) } else { json!("integer") });
             add("minimum", json!(least));

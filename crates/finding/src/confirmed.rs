@@ -16,6 +16,7 @@ use bellwether_oracle::{
 use bellwether_source::compile::SourceRange;
 use bellwether_trace::{Replay, SourceTrace};
 use bellwether_world::{harness::Harness, input::Sequence};
+use std::cell::LazyCell;
 
 /// Why a violation does not become a finding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -63,10 +64,11 @@ impl Confirmed {
         let is_blamed_here = witness.blame.is_none() || hook.is_some();
         let is_open_upgrade = is_blamed_here && attack.is_some_and(|attack| attack.upgrades(harness));
 
-        let last_trace = || {
+        let trace = LazyCell::new(|| {
             let (before, ..) = replay.steps.last()?;
             Replay::new(harness, &sequence).record_one(replay.steps.len() - 1, before)
-        };
+        });
+        let last_trace = || trace.as_ref();
         let faulty = hook.or_else(|| faulty_function(harness, &witness));
         let call_site = faulty.or_else(|| call_of_dependency(harness, violation.place, last_trace));
         // The tracer would delay the finding of a long test by many times its run.
@@ -80,19 +82,23 @@ impl Confirmed {
 }
 
 /// A failure in a dependency is shown where the author can fix it.
-fn call_of_dependency(harness: &Harness, place: Place, trace: impl FnOnce() -> Option<SourceTrace>) -> Option<Place> {
+fn call_of_dependency<'t>(
+    harness: &Harness,
+    place: Place,
+    trace: impl FnOnce() -> Option<&'t SourceTrace>,
+) -> Option<Place> {
     let source = harness.build.source(place.source);
     if source.is_test || !is_installed(source) {
         return None;
     }
-    call_site(&trace()?, place)
+    call_site(trace()?, place)
 }
 
 /// The failed comparison of a test or property, or else its statement that reverts. The finding itself is at its name.
-fn failing_check(
+fn failing_check<'t>(
     harness: &Harness,
     grounds: &Grounds,
-    trace: impl FnOnce() -> Option<SourceTrace>,
+    trace: impl FnOnce() -> Option<&'t SourceTrace>,
 ) -> Option<SourceRange> {
     let Grounds::Broken { compared, ended, .. } = grounds else { return None };
     let stated = compared.as_ref().map(|compared| compared.range);
@@ -100,7 +106,7 @@ fn failing_check(
     if stated.is_some() || ended.status == Status::Success {
         return stated;
     }
-    last_own_statement(&trace()?)
+    last_own_statement(trace()?)
 }
 
 /// If an unauthorised call got through an empty hook, records that in the witness and returns the hook's location.

@@ -59,9 +59,7 @@ impl SourceTrace {
     pub fn failed_check(&self, (source, span): SourceRange) -> Option<Failure> {
         let transaction = self.transactions.len().checked_sub(1)?;
         let traced = &self.transactions[transaction];
-        let overlaps = |step: &SourceStep| {
-            step.range.is_some_and(|(file, own)| file == source && own.start < span.end && span.start < own.end)
-        };
+        let overlaps = |step: &SourceStep| step.range.is_some_and(|(file, own)| file == source && own.overlaps(span));
         let checked = traced.steps.iter().rposition(overlaps);
         let step = checked.or_else(|| traced.steps.iter().rposition(|step| step.range.is_some()))?;
         let mut inputs = traced.annotation_inputs.clone();

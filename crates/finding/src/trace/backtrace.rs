@@ -24,9 +24,7 @@ pub(super) fn sites(frame: &Frame, statement: Option<SourceRange>) -> impl Itera
 /// outside, that is the name of the heir.
 pub(crate) fn call_site(trace: &SourceTrace, place: Place) -> Option<Place> {
     let build = &trace.build;
-    let overlaps = |(source, span): SourceRange| {
-        source == place.source && span.start < place.span.end && place.span.start < span.end
-    };
+    let overlaps = |(source, span): SourceRange| source == place.source && span.overlaps(place.span);
     let latest_first = || trace.positions().rev().map(|position| trace.step(position));
     let is_in_function = |step: &&SourceStep| step.frame.definition().is_some_and(|it| overlaps(it.range));
     // The optimizer may have left no instruction with the range of the statement.

@@ -50,43 +50,7 @@ impl RevertCause {
 impl Finding {
     /// What the finding's own line and comparison do not say of its cause. The first use replays the sequence.
     pub fn cause(&self) -> &[CauseLine] {
-        self.cause.get_or_init(|| {
-            let may_fail = self.story.steps.last().is_some_and(|last| last.failed)
-                || traits(self.violation.oracle).user_check.is_some();
-            if !may_fail || self.stored.is_some() || self.witness.flipped.is_some() {
-                return Vec::new();
-            }
-            let run = TracedRun::of(Replay::new(&self.harness, &self.sequence), 0);
-            let Some(mut failure) = self.failure_in(&run) else { return Vec::new() };
-            // The turning point has been proved by a replay without that write.
-            let proved = self.turning_point.as_ref().and_then(|point| point.write);
-            failure.inputs.sort_by_key(|id| {
-                !run.trace.writes[*id].range.zip(proved).is_some_and(|(at, proved)| contains(at, proved))
-            });
-            let mut lines = run.cause(&failure);
-            let is_one_clause =
-                failure.decision.as_ref().is_none_or(|it| it.clauses.iter().all(|clause| clause.range == it.condition));
-            let is_own_line = |line: &CauseLine| {
-                line.source.path == self.path && line.source.lines.line(line.span.start) == self.lines.line
-            };
-            if failure.is_revert
-                && failure.missing_code.is_none()
-                && is_one_clause
-                && lines.first().is_some_and(is_own_line)
-            {
-                lines.remove(0);
-            }
-            // A test goes on after an assertion that only sets a flag.
-            if !failure.is_revert
-                && let Some(check) = self.failing_check()
-            {
-                let line = run.fails_at(check);
-                if !is_own_line(&line) {
-                    lines.insert(0, line);
-                }
-            }
-            lines
-        })
+        self.cause.get_or_init(|| self.trace_cause().unwrap_or_default())
     }
 
     /// The cause, if it has been asked for.
@@ -100,6 +64,34 @@ impl Finding {
         let source = run.trace.build.source_at(&self.harness.build.source(source).path);
         let revert = run.trace.revert_in(run.headlines.len().checked_sub(1)?);
         revert.or_else(|| run.trace.failed_check((source?, span)))
+    }
+
+    fn trace_cause(&self) -> Option<Vec<CauseLine>> {
+        let may_fail = self.story.steps.last().is_some_and(|last| last.failed)
+            || traits(self.violation.oracle).user_check.is_some();
+        if !may_fail || self.stored.is_some() || self.witness.flipped.is_some() {
+            return None;
+        }
+        let run = TracedRun::of(Replay::new(&self.harness, &self.sequence), 0);
+        let mut failure = self.failure_in(&run)?;
+        // The turning point has been proved by a replay without that write, so it comes first.
+        if let Some(proved) = self.turning_point.as_ref().and_then(|point| point.write) {
+            failure.inputs.sort_by_key(|id| !run.trace.writes[*id].range.is_some_and(|at| contains(at, proved)));
+        }
+        // A test goes on after an assertion that only sets a flag, so its trace has no revert.
+        let flagged = if failure.is_revert { None } else { self.failing_check() };
+        let mut lines = Vec::from_iter(flagged.map(|check| run.fails_at(check)));
+        lines.extend(run.cause(&failure));
+
+        let adds_nothing = flagged.is_some() || is_plain_revert(&failure);
+        if adds_nothing && lines.first().is_some_and(|line| self.is_on_own_line(line)) {
+            lines.remove(0);
+        }
+        Some(lines)
+    }
+
+    fn is_on_own_line(&self, line: &CauseLine) -> bool {
+        line.source.path == self.path && line.source.lines.line(line.span.start) == self.lines.line
     }
 }
 
@@ -129,22 +121,36 @@ impl TracedRun<'_> {
         }
         let own_site = sites(&step.frame, Some(range)).find(|(site, _)| !is_installed(self.source(*site)));
         let own_site = own_site.map(|(site, _)| site).filter(|site| *site != range);
-        // An assertion of a test library says all in its message.
-        if let Some(site) = own_site.filter(|_| self.source(range).is_test || !self.is_in_production_call(&step.frame))
-        {
-            return vec![self.fails_at(site)];
+        if let Some(statement) = self.statement_of_test(failure, range, own_site) {
+            return vec![self.fails_at(statement)];
         }
         let why = match (&failure.decision, failure.missing_code) {
             (Some(decision), _) => format!(": {}", self.decision(decision)),
             (_, Some(account)) => {
                 format!(": it calls {}, which has no code", sender(&|address| self.name(address), account))
             }
-            // The test's statement may be a call that was expected to revert, and did not.
-            _ if self.source(range).is_test => return vec![self.fails_at(range)],
             _ => step.range.map(|statement| format!(": `{}`", self.code(statement))).unwrap_or_default(),
         };
         let called_from = own_site.map(|site| self.line("called from ", site, format!(": `{}`", self.code(site))));
         [self.line("reverts at ", range, why)].into_iter().chain(called_from).collect()
+    }
+
+    /// The statement of a test that stands for a revert at `range`, if the values there would explain nothing.
+    fn statement_of_test(
+        &self,
+        failure: &Failure,
+        range: SourceRange,
+        own_site: Option<SourceRange>,
+    ) -> Option<SourceRange> {
+        let is_in_test = self.source(range).is_test;
+        match own_site {
+            // An assertion of a test library says all in its message.
+            Some(site) => {
+                (is_in_test || !self.is_in_production_call(&self.trace.step(failure.position).frame)).then_some(site)
+            }
+            // The statement may be a call that was expected to revert, and did not.
+            None => (is_in_test && failure.decision.is_none() && failure.missing_code.is_none()).then_some(range),
+        }
     }
 
     fn fails_at(&self, check: SourceRange) -> CauseLine {
@@ -188,6 +194,13 @@ impl TracedRun<'_> {
     fn line(&self, before: &str, range: SourceRange, after: String) -> CauseLine {
         CauseLine { before: before.to_owned(), source: self.source(range).clone(), span: range.1, after }
     }
+}
+
+/// Whether the finding's own comparison says all about a revert: it has one clause, and calls no account without code.
+fn is_plain_revert(failure: &Failure) -> bool {
+    let is_one_clause =
+        failure.decision.as_ref().is_none_or(|it| it.clauses.iter().all(|clause| clause.range == it.condition));
+    failure.is_revert && failure.missing_code.is_none() && is_one_clause
 }
 
 fn contains(outer: SourceRange, inner: SourceRange) -> bool {

@@ -88,6 +88,12 @@ impl Setting {
         // The table below is checked by a test to hold nothing but JSON.
         serde_json::from_str(self.default).unwrap_or_default()
     }
+
+    /// The default in the VS Code extension and the Neovim plugin.
+    #[doc(hidden)]
+    pub fn default_in_editor(&self) -> serde_json::Value {
+        if ON_IN_EDITORS.contains(&self.key) { true.into() } else { self.default_value() }
+    }
 }
 
 impl SettingKind {
@@ -176,6 +182,9 @@ impl Settings {
 
 /// Obsolete settings that never had an effect. A warning asks the user to remove them.
 pub(super) const WITHOUT_EFFECT: [&str; 1] = ["test.framework"];
+
+/// The switches that our own editor packages turn on when they start the server.
+const ON_IN_EDITORS: [&str; 1] = ["calm"];
 
 /// The settings on how to fuzz.
 #[rustfmt::skip]
