@@ -5,7 +5,6 @@ use anyhow::{Context, Result, ensure};
 use bellwether_source::compile::{default_cache, project_folder};
 use serde_json::Value;
 use std::{
-    collections::BTreeSet,
     fs,
     path::{Path, PathBuf},
     process::{Command, Output},
@@ -15,7 +14,7 @@ use tempfile::TempDir;
 
 pub(crate) struct Checkout<'a> {
     folder: TempDir,
-    arguments: &'a Arguments,
+    pub(crate) arguments: &'a Arguments,
 }
 
 /// The result of one check.
@@ -24,8 +23,7 @@ pub(crate) struct Verdict {
     pub(crate) seconds: f64,
     /// The time after the working tree was compiled.
     pub(crate) search_seconds: f64,
-    pub(crate) has_broken_rule: bool,
-    /// The rules on a whole contract that it reports, in words.
+    /// The messages of the broken rules.
     pub(crate) broken_rules: Vec<String>,
 }
 
@@ -79,21 +77,15 @@ impl<'a> Checkout<'a> {
         let _ = fs::remove_dir_all(self.folder.path().join("warm/rules"));
     }
 
-    /// Prints how many of some reported rules a longer attack on the base keeps, and each that it does not. The working tree
-    /// must still have an edit of their contract.
-    pub(crate) fn attack_rules(&self, rules: &BTreeSet<String>, options: &[&str]) -> Result<()> {
-        let Some(factor) = self.arguments.attack_rules.filter(|_| !rules.is_empty()) else { return Ok(()) };
-        self.forget_rules();
-        let mut command = self.command(&[&["check"], options].concat());
+    /// Runs the check with `factor` times the work for rules that are not cached, and with other random numbers. Returns the rules
+    /// that it has learned, and its report.
+    pub(crate) fn check_with_effort(&self, factor: u64, options: &[&str]) -> Result<String> {
+        let mut command = self.command(&[&["check", "--format", "json"], options].concat());
         command.env("BELLWETHER_RULE_EFFORT", factor.to_string()).env("BELLWETHER_SEED_STREAM", "1");
-        let log = command.env("BELLWETHER_LOG", "bellwether_server::baseline=debug").output()?.stderr;
-        let log = String::from_utf8_lossy(&log);
+        let output = command.env("BELLWETHER_LOG", "bellwether_server::baseline=debug").output()?;
+        let log = String::from_utf8_lossy(&output.stderr);
         let learned = String::from_iter(log.lines().filter(|line| line.contains("rules of ")));
-        let lost = Vec::from_iter(rules.iter().filter(|rule| !learned.contains(*rule)));
-        eprintln!("  {} of {} reported rules survive {factor} times the work", rules.len() - lost.len(), rules.len());
-        lost.iter().for_each(|rule| eprintln!("    lost: {rule}"));
-        self.forget_rules();
-        Ok(())
+        Ok(learned + &String::from_utf8_lossy(&output.stdout))
     }
 
     /// Runs the check, and prints why it fails.
@@ -121,8 +113,8 @@ impl<'a> Checkout<'a> {
         }
         list("always_reverts").take(3).for_each(|entry| eprintln!("    always reverts: {:.200}", entry.to_string()));
         list("broken_files").take(3).for_each(|file| eprintln!("    {file} does not compile"));
-        let broken_rules = broken.iter().filter_map(|change| rule_in(change["message"].as_str()?)).collect();
-        Ok(Verdict { has_passed, seconds, search_seconds, has_broken_rule: !broken.is_empty(), broken_rules })
+        let broken_rules = broken.iter().filter_map(|change| Some(change["message"].as_str()?.to_owned())).collect();
+        Ok(Verdict { has_passed, seconds, search_seconds, broken_rules })
     }
 
     /// The seconds of `forge test`; `None` without forge.
@@ -159,12 +151,6 @@ impl Drop for Checkout<'_> {
     fn drop(&mut self) {
         let _ = fs::remove_dir_all(self.cache());
     }
-}
-
-/// The rule that the message of a change names.
-fn rule_in(message: &str) -> Option<String> {
-    let (_, rest) = message.split_once(" breaks ")?;
-    Some(rest.rsplit_once(", which held at ")?.0.to_owned())
 }
 
 fn copy_folder(from: &Path, to: &Path) -> Result<()> {

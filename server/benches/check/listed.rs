@@ -1,13 +1,12 @@
 //! Checks a project without tests: the mistakes of its list in `projects/`, and its tagged commits.
 
-use crate::checkout::{Checkout, Verdict};
+use crate::{
+    checkout::{Checkout, Verdict},
+    long_attack::LongAttack,
+};
 use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fs,
-    path::Path,
-};
+use std::{fs, path::Path};
 
 #[derive(Deserialize)]
 struct List {
@@ -47,23 +46,21 @@ pub(crate) fn mistakes(checkout: &Checkout<'_>, project: &str) -> Result<Vec<Ver
     checkout.git(&["checkout", "--quiet", "base"])?;
     checkout.warm_up(false)?;
 
-    let (mut verdicts, mut reported) = (Vec::new(), BTreeMap::<&str, (&Mistake, BTreeSet<String>)>::new());
+    let mut verdicts = Vec::new();
     for mistake in &list.mistakes {
         mistake.plant(checkout)?;
         checkout.restore_cache_with_rules()?;
         let label = format!("{}{}", mistake.name, if mistake.new_function { " (new function)" } else { "" });
-        let verdict = checkout.check(&label, &[])?;
-        for rule in &verdict.broken_rules {
-            reported.entry(&mistake.file).or_insert_with(|| (mistake, BTreeSet::new())).1.insert(rule.clone());
-        }
-        verdicts.push(verdict);
+        verdicts.push(checkout.check(&label, &[])?);
         checkout.git(&["checkout", "--quiet", "--", "."])?;
     }
-    for (mistake, rules) in reported.values() {
-        mistake.plant(checkout)?;
-        checkout.restore_cache()?;
-        checkout.attack_rules(rules, &[])?;
-        checkout.git(&["checkout", "--quiet", "--", "."])?;
+    if let Some(mut attack) = LongAttack::start(checkout) {
+        for (mistake, verdict) in list.mistakes.iter().zip(&verdicts) {
+            mistake.plant(checkout)?;
+            checkout.restore_cache_with_rules()?;
+            attack.judge(&verdict.broken_rules, &[])?;
+            checkout.git(&["checkout", "--quiet", "--", "."])?;
+        }
     }
     Ok(verdicts)
 }
@@ -74,7 +71,12 @@ pub(crate) fn tagged(checkout: &Checkout<'_>, pattern: &str) -> Result<Vec<Verdi
     for tag in checkout.git(&["tag", "--list", pattern])?.lines() {
         checkout.git(&["checkout", "--quiet", tag])?;
         let verdict = checkout.check(tag, &["--base", "HEAD~1"])?;
-        checkout.attack_rules(&verdict.broken_rules.iter().cloned().collect(), &["--base", "HEAD~1"])?;
+        if !verdict.broken_rules.is_empty()
+            && let Some(mut attack) = LongAttack::start(checkout)
+        {
+            attack.judge(&verdict.broken_rules, &["--base", "HEAD~1"])?;
+            checkout.forget_rules();
+        }
         verdicts.push(verdict);
     }
     Ok(verdicts)

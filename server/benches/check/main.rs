@@ -13,6 +13,7 @@
 
 mod checkout;
 mod listed;
+mod long_attack;
 
 use anyhow::{Context, Result};
 use checkout::{Checkout, Verdict};
@@ -151,7 +152,7 @@ fn print_row(project: &str, part: Part, verdicts: &[Verdict]) {
         median(passed.iter().map(|verdict| verdict.seconds)),
         median(passed.iter().map(|verdict| verdict.search_seconds)),
     ];
-    let by_rule = failed.iter().filter(|verdict| verdict.has_broken_rule).count();
+    let by_rule = failed.iter().filter(|verdict| !verdict.broken_rules.is_empty()).count();
     println!("| {project} | {part:?} | {} | {} | {by_rule} | {} |", verdicts.len(), failed.len(), times.join(" | "));
 }
 

@@ -34,6 +34,9 @@ const KINDS: [(&str, &str); 17] = [
     ("Fuzzer::run", "search"),
 ];
 
+/// The functions with which the pool's tasks begin.
+const TASKS: [&str; 2] = ["Fuzzer::run", "Shrinks::run"];
+
 pub(crate) struct Recording {
     perf: Child,
     process: u32,
@@ -45,18 +48,19 @@ pub(crate) struct Profile(Vec<&'static str>);
 
 impl Recording {
     pub(crate) fn start(process: u32, file: &Path) -> Self {
-        let mut perf = Command::new("perf");
-        perf.args(["record", "--quiet", "--no-buildid", "-e", "cpu-clock", "-g", "-k", "realtime"]);
+        // perf spins once a thread of the server has ended, and would starve the search, which has the lowest priority.
+        let mut perf = Command::new("nice");
+        perf.args(["-n", "19", "perf", "record", "--quiet", "--no-buildid", "-e", "cpu-clock", "-g", "-k", "realtime"]);
         perf.args(["-c", &PERIOD.as_nanos().to_string(), "-p", &process.to_string(), "-o"]).arg(file);
         // It records until `cat` has read to the end of its input.
-        let perf = perf.args(["--", "cat"]).stdin(Stdio::piped()).spawn().expect("--perf needs perf on PATH");
+        let perf = perf.args(["--", "cat"]).stdin(Stdio::piped()).spawn().unwrap();
         Self { perf, process, file: file.to_owned() }
     }
 
     /// The samples from `start` on, without those of compilers.
     pub(crate) fn end(mut self, start: SystemTime) -> Profile {
         drop(self.perf.stdin.take());
-        self.perf.wait().unwrap();
+        assert_ne!(self.perf.wait().unwrap().code(), Some(127), "--perf needs perf on PATH");
         let start = start.duration_since(SystemTime::UNIX_EPOCH).unwrap().as_secs_f64();
         let mut script = Command::new("perf");
         script.args(["script", "-F", "ip,sym", "--pid", &self.process.to_string()]);
@@ -67,7 +71,11 @@ impl Recording {
 }
 
 fn kind_of(stack: &str) -> &'static str {
-    let kinds = stack.lines().filter_map(|frame| KINDS.iter().find(|(part, _)| frame.contains(part)));
+    // A long transaction lets other tasks run on top of it, so only the innermost task counts.
+    let frames = Vec::from_iter(stack.lines());
+    let task = frames.iter().position(|frame| TASKS.iter().any(|task| frame.contains(task)));
+    let own_frames = task.map_or(&frames[..], |task| &frames[..=task]);
+    let kinds = own_frames.iter().filter_map(|frame| KINDS.iter().find(|(part, _)| frame.contains(part)));
     let kinds = Vec::from_iter(kinds.map(|(_, kind)| *kind));
     // Every stage calls helpers that the search uses too.
     kinds.iter().find(|kind| **kind != "search").or(kinds.first()).copied().unwrap_or("server")
