@@ -2,6 +2,7 @@
 //! file explains the lists and the options.
 
 mod project;
+mod regression;
 #[path = "../support/mod.rs"]
 mod support;
 
@@ -20,7 +21,7 @@ use support::{
 };
 
 const USAGE: &str = "usage: cargo bench --bench real -- EXECUTABLE FOLDER [--held-out] [--no-rule] [--tests] [--fixed] \
-                     [--together] [--only PROJECT[:BUG],...] [--seeds N] [--seconds N]";
+                     [--together] [--only PROJECT[:BUG],...] [--seeds N] [--seconds N] [--forge PROGRAM]";
 
 struct Options {
     executable: PathBuf,
@@ -89,6 +90,7 @@ fn run() -> Result<(), Box<dyn Error>> {
     let only = arguments.list("--only")?;
     let seeds = arguments.seeds()?;
     let seconds = arguments.number("--seconds", 60)?;
+    let forge = arguments.path("--forge")?.map(std::path::absolute).transpose()?;
     let [executable, folder] = arguments.paths()?;
     let options =
         Options { executable: std::path::absolute(executable)?, has_rules, has_tests, is_fixed, is_together, seconds };
@@ -121,6 +123,9 @@ fn run() -> Result<(), Box<dyn Error>> {
                     };
                     line(&format!("| {name} | {} | {seed} | {result} | {others} |", bug.id));
                     results.push(is_reported);
+                }
+                if let Some(forge) = &forge {
+                    runs.judge_tests(forge, &bugs, &report.findings)?;
                 }
             }
         }
@@ -174,16 +179,7 @@ impl Runs<'_> {
     /// One run. For a single rule, it stops as soon as that is broken.
     fn fuzz(&self, bugs: &[&Bug], seed: u64) -> Result<Report, Box<dyn Error>> {
         let Options { has_rules, is_fixed, is_together, seconds, .. } = *self.options;
-        let mut edits = Vec::new();
-        for bug in if is_together { self.project.bugs.iter().collect() } else { bugs.to_vec() } {
-            if has_rules {
-                edits.push(&bug.rule);
-            }
-            if is_fixed {
-                edits.extend(&bug.fix);
-            }
-        }
-        self.stage(edits)?;
+        self.stage(self.edits(bugs, is_fixed))?;
         let contract = &bugs[0].contract;
         let fuzz =
             format!("fuzz --trust --format json --workers 1 --contract {contract} --seed {seed} --seconds {seconds}");
@@ -194,6 +190,20 @@ impl Runs<'_> {
             }
         }
         self.report(&fuzz)
+    }
+
+    /// The rules of a run, with or without the fixes.
+    fn edits<'b>(&'b self, bugs: &[&'b Bug], is_fixed: bool) -> Vec<&'b Edit> {
+        let mut edits = Vec::new();
+        for bug in if self.options.is_together { self.project.bugs.iter().collect() } else { bugs.to_vec() } {
+            if self.options.has_rules {
+                edits.push(&bug.rule);
+            }
+            if is_fixed {
+                edits.extend(&bug.fix);
+            }
+        }
+        edits
     }
 
     /// The report of a command, with the errors and warnings that were found in time. A run goes on while via-IR compiles.
