@@ -189,7 +189,7 @@ fn write(arguments: &Arguments, report: &Report) -> Result<()> {
 
 /// Writes the regression test of each finding that fails the run. A test that cannot be written does not change the exit code.
 fn write_tests(arguments: &Arguments, projects: &[Prepared], report: &Report) {
-    let writer = TestWriter { in_place: false, trusted: arguments.trust, say: output::note };
+    let writer = TestWriter { in_place: false, adds_fuzz_test: false, trusted: arguments.trust, say: output::note };
     for Prepared { name, project, .. } in projects {
         for ReportedFinding { finding, .. } in report.findings.iter().filter(|it| it.project == *name && it.counts()) {
             if let Err(error) = writer.write(finding, project, None) {

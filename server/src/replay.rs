@@ -3,7 +3,7 @@
 use crate::{baseline::LayoutBaseline, fork_arguments::ForkArguments, output, reported_findings, trust};
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether_evm::code::Programs;
-use bellwether_finding::{Finding, FindingError, LayoutChecks, NOT_REPLAYED, Saved, describe, trace};
+use bellwether_finding::{Base, Finding, FindingError, LayoutChecks, NOT_REPLAYED, Saved, describe, trace};
 use bellwether_fork::fork::with_missing_state;
 use bellwether_fuzzer::verdict::{Checked, Skip};
 use bellwether_oracle::oracle::{self, OracleSet};
@@ -227,7 +227,8 @@ fn behind_proxy(
     }
     match base_build(inferred, project, trusted) {
         (baseline, Some(build)) => {
-            let base = (&build, &Arc::new(Programs::of(&build)), &*baseline.name());
+            let (programs, name) = (Arc::new(Programs::of(&build)), baseline.name());
+            let base = Base { build: &build, programs: &programs, name: &name, is_deployed: baseline.is_deployed };
             checks.proxy_world((inferred, world), Some(base), &Plans::default(), &project.config)
         }
         (baseline, None) if baseline.is_undeployed() => Checked::NotApplicable,
@@ -253,7 +254,8 @@ fn upgraded(saved: &Saved, harness: &Arc<Harness>, project: &Project, trusted: b
             saved.oracle
         )
     })?;
-    let base = (&committed, &Arc::new(Programs::of(&committed)), &*baseline.name());
+    let (programs, name) = (Arc::new(Programs::of(&committed)), baseline.name());
+    let base = Base { build: &committed, programs: &programs, name: &name, is_deployed: baseline.is_deployed };
     Ok(match LayoutChecks::compare_with_base(base, harness, &project.config, saved.discovery) {
         Checked::Violated(all) => saved.among(&harness.build, all).map_or(Checked::Held(()), Checked::Violated),
         Checked::Held(()) => Checked::Held(()),

@@ -20,6 +20,9 @@ use std::{
     process::ExitCode,
 };
 
+const NO_FUZZ_TEST: &str =
+    "that needs forge-std, and an amount that can vary while the rest of the test stays the same";
+
 /// Options of `bellwether test`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
@@ -35,6 +38,9 @@ pub(crate) struct Arguments {
     /// Add the test to your own test contract, if that sets up the finding's world
     #[arg(long, conflicts_with = "out")]
     in_place: bool,
+    /// Also write a fuzz test that varies an amount, if the bug shows for many amounts
+    #[arg(long)]
+    fuzz: bool,
     /// Trust the project: allow its own compiler, cache and artifacts, and its tests' forks, files and environment variables
     #[arg(long)]
     trust: bool,
@@ -51,7 +57,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
              to run your own tests, use `bellwether fuzz --match-test REGEX -v`"
         );
     };
-    let writer = TestWriter { in_place: arguments.in_place, trusted: arguments.trust, say: output::line };
+    let writer = TestWriter {
+        in_place: arguments.in_place,
+        adds_fuzz_test: arguments.fuzz,
+        trusted: arguments.trust,
+        say: output::line,
+    };
     if !named.is_dir() {
         let (file, project) = located(named, arguments.project.as_deref(), arguments.trust)?;
         let replayed = Replayed::of(&file, project.as_deref(), arguments.trust, &arguments.fork)?;
@@ -122,6 +133,7 @@ fn json_files(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
 pub(crate) struct TestWriter {
     /// Whether a test goes to the user's own test contract, if that sets up its world.
     pub(crate) in_place: bool,
+    pub(crate) adds_fuzz_test: bool,
     pub(crate) trusted: bool,
     /// Prints a line about what was written.
     pub(crate) say: fn(&str),
@@ -146,7 +158,16 @@ impl TestWriter {
                 )
             })
         })?;
-        let drafts = files.drafts(finding, project)?;
+        let with_fuzz_test = files.clone().with_fuzz_test();
+        let fuzz_drafts = with_fuzz_test.drafts(finding, project).ok();
+        let has_fuzz_test = fuzz_drafts.is_some();
+        let (drafts, files) = match fuzz_drafts.filter(|_| self.adds_fuzz_test) {
+            Some(drafts) => (drafts, with_fuzz_test),
+            None => (files.drafts(finding, project)?, files),
+        };
+        if self.adds_fuzz_test && !has_fuzz_test {
+            (self.say)(&format!("finding {} gets no fuzz test: {NO_FUZZ_TEST}", finding.id));
+        }
         if let Some(twin) = drafts.iter().find(|draft| draft.changes.is_empty()) {
             (self.say)(&format!("{} is already in {}", twin.name, path.display()));
             return Ok(());
@@ -162,6 +183,13 @@ impl TestWriter {
             user_file::write(path, after).with_context(|| format!("{} cannot be written", path.display()))?;
         }
         (self.say)(&format!("{} written to {}", test.name, path.display()));
+        match (has_fuzz_test, self.adds_fuzz_test) {
+            (true, true) => (self.say)("a fuzz test beside it varies the amount"),
+            (true, false) => {
+                (self.say)(&format!("`bellwether test {} --fuzz` adds a fuzz test that varies the amount", finding.id))
+            }
+            (false, _) => {}
+        }
         if let Some(host) = host.filter(|host| *host != path && out.is_none()) {
             (self.say)(&format!("with --in-place, the test is one function in {}", project.relative(&host)));
         }

@@ -16,6 +16,9 @@ use expect_test::{Expect, expect};
 use std::{collections::BTreeMap, sync::Arc};
 
 const SOLC: &str = "0.8.37";
+/// The sentences around each explanation in a project without a deployment.
+const SAY_NONE: &str = "If nothing is deployed yet, set `upgrade.from = \"none\"` in bellwether.toml. ";
+const NAME_ANOTHER: &str = " If another revision is deployed, name it there.";
 
 /// A contract that is marked as upgradeable.
 pub(super) fn vault(members: &str) -> String {
@@ -28,7 +31,8 @@ pub(super) fn vault(members: &str) -> String {
 pub(super) fn told(findings: &[Arc<Finding>]) -> String {
     let layouts = findings.iter().filter(|finding| finding.violation.oracle == "layout-change");
     let tell = |finding: &Arc<Finding>| {
-        format!("{} {}: {}\n  {}\n", finding.level.name(), finding.lines.line, finding.message, finding.because)
+        let because = finding.because.trim_start_matches(SAY_NONE).trim_end_matches(NAME_ANOTHER);
+        format!("{} {}: {}\n  {because}\n", finding.level.name(), finding.lines.line, finding.message)
     };
     layouts.map(tell).collect()
 }
@@ -71,9 +75,17 @@ fn an_inserted_variable_reads_old_data() {
         "    uint256 public fee;\n    address public owner = msg.sender;\n    bool public paused;",
         expect![[r#"
             error 6: `fee` now reads what `owner` wrote: fee()
-              Run on what the first build of this session stored, `fee()` returns 61453 while `owner` holds owner, and returns 0 while it holds 0: the two runs differ in nothing else. Also: `fee` now reads what `paused` wrote. Add new variables after all others, or take their slots from the end of a gap. If that version is not the deployed one, set `upgrade.from` in bellwether.toml to the deployed revision, or to `none`.
+              Run on what the first build of this session stored, `fee()` returns 61453 while `owner` holds owner, and returns 0 while it holds 0: the two runs differ in nothing else. Also: `fee` now reads what `paused` wrote. Add new variables after all others, or take their slots from the end of a gap.
         "#]],
     );
+}
+
+#[test]
+fn saying_that_nothing_is_deployed_is_the_first_remedy_until_a_deployment_is_recorded() {
+    let mut upgraded = Upgraded::start(&vault("address public owner;"));
+    assert!(upgraded.to(&vault("uint256 public fee; address public owner;"))[0].because.starts_with(SAY_NONE));
+    upgraded.sandbox.write("broadcast/Deploy.s.sol/1/run-latest.json", "{}");
+    assert!(upgraded.to(&vault("uint256 public cap; address public owner;"))[0].because.starts_with("Run on"));
 }
 
 #[test]
@@ -83,7 +95,7 @@ fn a_flag_reads_an_address() {
         "    bool public paused;\n    uint256 public total;\n    address public owner;",
         expect![[r#"
             error 6: `paused` now reads what `owner` wrote: paused()
-              Run on what the first build of this session stored, `paused()` returns 1 while `owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. Add new variables after all others, or take their slots from the end of a gap. If that version is not the deployed one, set `upgrade.from` in bellwether.toml to the deployed revision, or to `none`.
+              Run on what the first build of this session stored, `paused()` returns 1 while `owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. Add new variables after all others, or take their slots from the end of a gap.
         "#]],
     );
 }
@@ -95,9 +107,9 @@ fn a_view_function_proves_a_change_without_getters() {
         "    uint256 total;\n    address owner;\n    function sum() external view returns (uint256) { return total; }",
         expect![[r#"
             error 6: `total` now reads what `owner` wrote: sum()
-              Run on what the first build of this session stored, `sum()` returns 659918 while `owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. Keep the existing variables in their order and with their types. If that version is not the deployed one, set `upgrade.from` in bellwether.toml to the deployed revision, or to `none`.
+              Run on what the first build of this session stored, `sum()` returns 659918 while `owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. Keep the existing variables in their order and with their types.
             warning 7: `owner` now reads what `total` wrote
-              The layout of the first build of this session differs; no function was found that returns the stored word, so nothing was run to prove it. Add new variables after all others, or take their slots from the end of a gap. If that version is not the deployed one, set `upgrade.from` in bellwether.toml to the deployed revision, or to `none`.
+              The layout of the first build of this session differs; no function was found that returns the stored word, so nothing was run to prove it. Add new variables after all others, or take their slots from the end of a gap.
         "#]],
     );
 }
@@ -109,9 +121,9 @@ fn an_unproved_change_is_a_warning() {
         "    uint256 total;\n    address owner;",
         expect![[r#"
             warning 6: `total` now reads what `owner` wrote
-              The layout of the first build of this session differs; no function was found that returns the stored word, so nothing was run to prove it. Keep the existing variables in their order and with their types. If that version is not the deployed one, set `upgrade.from` in bellwether.toml to the deployed revision, or to `none`.
+              The layout of the first build of this session differs; no function was found that returns the stored word, so nothing was run to prove it. Keep the existing variables in their order and with their types.
             warning 7: `owner` now reads what `total` wrote
-              The layout of the first build of this session differs; no function was found that returns the stored word, so nothing was run to prove it. Add new variables after all others, or take their slots from the end of a gap. If that version is not the deployed one, set `upgrade.from` in bellwether.toml to the deployed revision, or to `none`.
+              The layout of the first build of this session differs; no function was found that returns the stored word, so nothing was run to prove it. Add new variables after all others, or take their slots from the end of a gap.
         "#]],
     );
 }
@@ -123,7 +135,7 @@ fn a_rename_is_a_warning_that_suggests_the_annotation() {
         "    address public admin;",
         expect![[r#"
             warning 6: `admin` now reads what `owner` wrote: admin()
-              Run on what the first build of this session stored, `admin()` returns 659918 while `owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. If the new name is intended, add this above it: `/// @custom:oz-renamed-from owner`. If that version is not the deployed one, set `upgrade.from` in bellwether.toml to the deployed revision, or to `none`.
+              Run on what the first build of this session stored, `admin()` returns 659918 while `owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. If the new name is intended, add this above it: `/// @custom:oz-renamed-from owner`.
         "#]],
     );
 }
@@ -135,7 +147,7 @@ fn a_narrower_integer_loses_data() {
         "    uint128 public total;",
         expect![[r#"
             error 6: `total` does not return what it stored before the upgrade: total()
-              Run on what the first build of this session stored, `total()` returns 0xffffffffffffffffffffffffffffffff where it returned 0xffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff before the upgrade. Keep the variable's type. Members can be appended to enums, and to structs with free slots after them. If that version is not the deployed one, set `upgrade.from` in bellwether.toml to the deployed revision, or to `none`.
+              Run on what the first build of this session stored, `total()` returns 0xffffffffffffffffffffffffffffffff where it returned 0xffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff before the upgrade. Keep the variable's type. Members can be appended to enums, and to structs with free slots after them.
         "#]],
     );
 }
@@ -152,15 +164,28 @@ fn a_wider_integer_is_safe_if_its_value_is_preserved() {
 }
 
 #[test]
-fn a_deleted_variable_is_a_warning() {
+fn a_deletion_that_moves_nothing_is_information() {
     check(
         "    uint256 public total;\n    uint256 public fee;",
         "    uint256 public total;",
         expect![[r#"
-            warning 5: `fee` is gone, and what it stored stays
-              The layout of the first build of this session differs; no function was found that returns the stored word, so nothing was run to prove it. Keep the existing variables in their order and with their types. If that version is not the deployed one, set `upgrade.from` in bellwether.toml to the deployed revision, or to `none`.
+            information 5: `fee` is gone, and what it stored stays
+              Nothing has moved. A later version must not put a new variable in its place.
         "#]],
     );
+}
+
+#[test]
+fn a_renamed_or_deleted_member_is_information_unless_another_moves() {
+    let level = |members: &str| {
+        let [old, new] = ["uint64 sold; uint64 presale; uint64 price;", members]
+            .map(|it| vault(&format!("struct Edition {{ {it} }} mapping(uint => Edition) public editions;")));
+        Upgraded::start(&old).to(&new)[0].level.name()
+    };
+    assert_eq!(level("uint64 sold; uint64 permissioned; uint64 price;"), "information");
+    assert_eq!(level("uint64 sold; uint64 presale;"), "information");
+    assert_ne!(level("uint64 sold; uint64 price;"), "information");
+    assert_ne!(level("uint64 sold; int64 permissioned; uint64 price;"), "information");
 }
 
 #[test]
@@ -170,7 +195,7 @@ fn reordered_members_in_a_mapping_are_reported() {
         "    struct Position { uint256 amount; address owner; }\n    mapping(address => Position) public positions;",
         expect![[r#"
             error 7: `positions[…].amount` now reads what `positions[…].owner` wrote: positions(alice)
-              Run on what the first build of this session stored, `positions(alice)` returns 659918 while `positions[…].owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. Also: `positions[…].owner` now reads what `positions[…].amount` wrote. Keep the variable's type. Members can be appended to enums, and to structs with free slots after them. If that version is not the deployed one, set `upgrade.from` in bellwether.toml to the deployed revision, or to `none`.
+              Run on what the first build of this session stored, `positions(alice)` returns 659918 while `positions[…].owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. Also: `positions[…].owner` now reads what `positions[…].amount` wrote. Keep the variable's type. Members can be appended to enums, and to structs with free slots after them.
         "#]],
     );
 }
@@ -182,7 +207,7 @@ fn reordered_members_in_an_array_are_reported() {
         "    struct Item { address seller; uint256 price; }\n    Item[] public items;",
         expect![[r#"
             error 7: `items[0].seller` now reads what `items[0].price` wrote: items(0)
-              Run on what the first build of this session stored, `items(0)` returns 1 while `items[0].price` holds 1, and returns 0 while it holds 0: the two runs differ in nothing else. Also: `items[0].price` now reads what `items[0].seller` wrote. Keep the variable's type. Members can be appended to enums, and to structs with free slots after them. If that version is not the deployed one, set `upgrade.from` in bellwether.toml to the deployed revision, or to `none`.
+              Run on what the first build of this session stored, `items(0)` returns 1 while `items[0].price` holds 1, and returns 0 while it holds 0: the two runs differ in nothing else. Also: `items[0].price` now reads what `items[0].seller` wrote. Keep the variable's type. Members can be appended to enums, and to structs with free slots after them.
         "#]],
     );
 }
@@ -199,7 +224,7 @@ fn an_insertion_into_a_namespace_is_reported() {
         &main("address owner; uint256 total;"),
         expect![[r#"
             error 7: `total` does not return what it stored before the upgrade: total()
-              Run on what the first build of this session stored, `total()` returns 0 where it returned 1 before the upgrade. Also: `owner` now reads what `total` wrote. Add new variables after all others, or take their slots from the end of a gap. If that version is not the deployed one, set `upgrade.from` in bellwether.toml to the deployed revision, or to `none`.
+              Run on what the first build of this session stored, `total()` returns 0 where it returned 1 before the upgrade. Also: `owner` now reads what `total` wrote. Add new variables after all others, or take their slots from the end of a gap.
         "#]],
     );
 }
@@ -260,7 +285,7 @@ fn the_last_commit_is_the_baseline() {
     let found = upgraded.to(&vault("    uint256 public fee;\n    address public owner;"));
     expect![[r#"
         error 6: `fee` now reads what `owner` wrote: fee()
-          Run on what the last commit stored, `fee()` returns 659918 while `owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. Add new variables after all others, or take their slots from the end of a gap. If that version is not the deployed one, set `upgrade.from` in bellwether.toml to the deployed revision, or to `none`.
+          Run on what the last commit stored, `fee()` returns 659918 while `owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. Add new variables after all others, or take their slots from the end of a gap.
     "#]].assert_eq(&told(&found));
 }
 

@@ -14,6 +14,10 @@ abstract contract Test {
         return address(bytes20(keccak256(bytes(name))));
     }
 
+    function bound(uint256 value, uint256 min, uint256 max) internal pure returns (uint256) {
+        return value >= min && value <= max ? value : min + value % (max - min);
+    }
+
     function skip(uint256 time) internal {
         vm.warp(block.timestamp + time);
     }

@@ -9,6 +9,7 @@ mod callbacks;
 mod collisions;
 mod contracts;
 mod exploits;
+mod fuzzed;
 mod hidden;
 mod inherited;
 mod oracles;

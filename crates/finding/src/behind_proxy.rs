@@ -6,7 +6,7 @@ use crate::{
 };
 use alloy_primitives::U256;
 use bellwether_evm::evm::SlotAccess;
-use bellwether_oracle::witness::{CallResult, ProxyFault, UnsetEffect, Witness};
+use bellwether_oracle::witness::{BaseRevision, CallResult, ProxyFault, UnsetEffect, Witness};
 use bellwether_source::project::Level;
 use bellwether_world::{
     harness::{Harness, ProxyWorld},
@@ -19,9 +19,6 @@ use bellwether_world::{
     world::proxied::{OldVersion, UnsetCause, UnsetVariable},
 };
 use std::collections::BTreeSet;
-
-/// How to say which revision is deployed.
-pub(crate) const NAME_THE_REVISION: &str = "If that version is not the deployed one, set `upgrade.from` in bellwether.toml to the deployed revision, or to `none`.";
 
 /// The title of a finding, given the one that it would have in a new deployment.
 pub(crate) fn title(harness: &Harness, witness: &Witness, last: Option<&Transaction>, plain: String) -> String {
@@ -51,6 +48,9 @@ pub(crate) fn qualify(harness: &Harness, witness: &mut Witness, last: Option<&Tr
     let mut hints = Vec::from_iter(witness.hint.take());
     if witness.proxy_fault.is_none() {
         hints.push(match proxied.old {
+            Some(_) if harness.is_successors_only_world() => {
+                "This version has no initializer, so it runs on its predecessor's storage.".to_owned()
+            }
             Some(_) => "It needs the upgrade: the same calls do not show it in a new deployment.".to_owned(),
             None => "It needs the proxy: the same calls do not show it in a direct deployment.".to_owned(),
         });
@@ -60,7 +60,7 @@ pub(crate) fn qualify(harness: &Harness, witness: &mut Witness, last: Option<&Tr
         witness.caveats.extend(guessed_migration(harness).map(|reason| (Level::Warning, reason)));
     }
     if proxied.world == ProxyWorld::FromBase {
-        hints.push(NAME_THE_REVISION.to_owned());
+        witness.base = proxied.old.as_ref().map(|old| BaseRevision::of(old.is_deployed));
     }
     if let Some(OldVersion { doubt: Some(doubt), .. }) = &proxied.old {
         witness.caveats.push((Level::Warning, (*doubt).to_owned()));
@@ -70,11 +70,7 @@ pub(crate) fn qualify(harness: &Harness, witness: &mut Witness, last: Option<&Tr
 
 /// Why the migration may differ from the project's.
 fn guessed_migration(harness: &Harness) -> Option<String> {
-    let (upgrade, fresh) = (harness.calls.proxy_rules()?.upgrade.as_ref()?, &harness.proxied()?.fresh);
-    let steps = fresh.setup.steps().len();
-    let configured = Vec::from_iter((steps - fresh.configured_calls..steps).filter_map(|at| fresh.setup.call(at)));
-    let guessed = upgrade.migration.iter().find(|call| !call.arguments.is_empty() && !configured.contains(call))?;
-    let name = &harness.calls.function(guessed.call).name;
+    let name = &harness.calls.function(*harness.calls.proxy_rules()?.upgrade.as_ref()?.guessed.first()?).name;
     Some(format!("the arguments of `{name}` are guessed, so add that call to `[world]`"))
 }
 

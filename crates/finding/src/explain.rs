@@ -3,6 +3,7 @@
 use super::{
     compared::{Comparison, side},
     divergence, overflow, overwritten,
+    revision::with_remedy,
     slots::{Slots, number},
     story::{self, ending, format_call},
 };
@@ -45,7 +46,8 @@ pub(super) fn because(harness: &Harness, witness: &Witness, comparison: &Compari
     let caveats = witness.caveats.iter().filter(|(level, _)| *level == witness.most());
     sentences.extend(caveats.map(|(level, reason)| format!("Reported as {level}: {reason}.")));
     sentences.extend(witness.fork.iter().map(|block| format!("Found on a fork of {block}.")));
-    sentences.join(" ")
+    let because = sentences.join(" ");
+    witness.base.map(|base| with_remedy(&because, base)).unwrap_or(because)
 }
 
 /// `None` for a slot without a name.

@@ -10,7 +10,7 @@ use super::{
 use bellwether_evm::{code::Line, evm::BlockSet};
 use bellwether_oracle::{
     oracle::{OracleMeta, Place, StoredRead, Violation, contract_place, traits},
-    witness::{Assumption, Culprit, Grounds, Witness},
+    witness::{Assumption, Culprit, Grounds, ProxyFault, Witness},
 };
 use bellwether_source::{
     compile::{SourceRange, Span},
@@ -151,6 +151,23 @@ impl Finding {
         super::identity::id_in(&self.harness, &self.violation, suite)
     }
 
+    /// The id that earlier releases gave to all lost state of its contract. Their baselines and saved findings have that.
+    pub fn former_id(&self) -> Option<String> {
+        let violation = Violation { place: contract_place(&self.harness), ..self.violation };
+        self.is_lost_state().then(|| super::identity::id(&self.harness, &violation))
+    }
+
+    /// Whether a call that changed state reverts after an upgrade.
+    pub fn blocks_users(&self) -> bool {
+        let reverts = matches!(&self.witness.proxy_fault, Some(ProxyFault::Lost { actual, .. }) if !actual.succeeded());
+        reverts
+            && self.sequence.last_call().is_some_and(|last| self.harness.calls.function(last.call).can_change_state())
+    }
+
+    fn is_lost_state(&self) -> bool {
+        matches!(self.witness.proxy_fault, Some(ProxyFault::Lost { .. }))
+    }
+
     /// The source of the world that it needs.
     pub fn source(&self) -> WorldSource {
         if self.witness.assumptions.is_empty() { self.harness.source() } else { WorldSource::Varied }
@@ -196,9 +213,9 @@ impl Finding {
     fn judged_by(&self, config: &Config) -> (Level, Option<Ignored>) {
         let (build, violation) = (&self.harness.build, &self.violation);
         let level = config.level_at(violation.oracle, &self.own_place().names(build)).max(self.most);
-        // Suppressions of earlier releases stand at the contract's name, where the finding of a hook was shown.
+        // Suppressions of earlier releases stand at the contract's name, where the findings of a hook and of lost state were shown.
         let is_at_hook = matches!(self.witness.culprit, Some(Culprit::EmptyHook { .. }));
-        let contract = is_at_hook.then(|| contract_place(&self.harness));
+        let contract = (is_at_hook || self.is_lost_state()).then(|| contract_place(&self.harness));
         let mut places = std::iter::once(violation.place).chain(self.call_site).chain(contract);
         (
             level,
@@ -218,6 +235,16 @@ impl Finding {
     pub fn shown_by_support(self, support: &str) -> Self {
         let reason = "since it is shown only by calling functions of a test, a mock or an example, as";
         self.for_information(&format!("{reason} `{support}` says"))
+    }
+
+    /// Lowers a finding in a new deployment of a version that has no initializer.
+    #[must_use]
+    pub fn of_bare_successor(self, predecessor: &str) -> Self {
+        let because = format!(
+            "{} Reported as information: this version has no initializer, so it is judged after an upgrade from {predecessor}.",
+            self.because
+        );
+        Self { most: self.most.max(Level::Information), because, ..self }
     }
 
     fn for_information(self, reason: &str) -> Self {

@@ -11,6 +11,7 @@ mod effects;
 mod error;
 mod existing;
 mod framework;
+mod fuzzed_amount;
 mod generate;
 mod heir;
 mod inheriting;
@@ -18,6 +19,7 @@ mod law;
 mod library;
 mod model;
 mod observed;
+mod old_version;
 mod own_proxy;
 mod placement;
 mod plan;
@@ -171,6 +173,8 @@ fn self_contained(
         imports_types: true,
         uses_framework,
         inherits_tests: existing.is_some_and(draft::inherits_tests),
+        old_form: old_version::OldForm::Inline,
+        old_versions: &[],
     };
     let draft = plan.or_by_effects(target).draft(target)?;
     if draft.wrapper.is_some() {

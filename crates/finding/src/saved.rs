@@ -392,7 +392,9 @@ impl Saved {
         let mut likeliest = None;
         for violation in alike.iter().chain(elsewhere) {
             match describe(*violation) {
-                Some(finding) if finding.id == self.id => return Some(finding),
+                Some(finding) if finding.id == self.id || finding.former_id().as_ref() == Some(&self.id) => {
+                    return Some(finding);
+                }
                 Some(finding) if alike.contains(violation) || finding.file == self.file => {
                     likeliest.get_or_insert(finding);
                 }

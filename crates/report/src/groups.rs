@@ -15,7 +15,7 @@ impl Report {
     pub(super) fn groups(&self) -> Vec<Group<'_>> {
         let mut groups: Vec<(Option<usize>, Group<'_>)> = Vec::new();
         let mut new = Vec::from_iter(self.findings.iter().filter(|found| found.known.is_none()));
-        new.sort_by_key(|found| found.finding.level);
+        new.sort_by_key(|found| (found.finding.level, !found.finding.blocks_users()));
         for found in new {
             let is_its = |cause: &Cause| cause.project == found.project && cause.findings.contains(&found.finding.id);
             let cause = self.causes.iter().position(is_its);

@@ -28,7 +28,7 @@ pub(crate) struct LayoutBaseline {
     /// The revision; `HEAD` if none is set.
     revision: Option<String>,
     /// Whether `upgrade.from` names it.
-    is_deployed: bool,
+    pub(crate) is_deployed: bool,
     /// The commit id and its sources.
     read: Option<(String, Baseline)>,
     /// The last build and its root files.
@@ -74,6 +74,7 @@ impl LayoutBaseline {
         campaign.set_base(base, &self.name());
         campaign.set_base_gap(self.gap());
         campaign.set_undeployed(self.is_undeployed());
+        campaign.set_base_deployed(self.is_deployed);
     }
 
     /// Compiles the revision's build, and gives it to a campaign.

@@ -60,7 +60,9 @@ impl Baseline {
     /// A finding stays known when it is shown from another world.
     fn has(&self, finding: &Finding) -> bool {
         let mut worlds = self.suites.iter().map(|suite| Some(suite.as_str())).chain([None]);
-        self.ids.contains(&finding.id) || worlds.any(|world| self.ids.contains(&finding.id_in(world)))
+        self.ids.contains(&finding.id)
+            || finding.former_id().is_some_and(|id| self.ids.contains(&id))
+            || worlds.any(|world| self.ids.contains(&finding.id_in(world)))
     }
 }
 

@@ -24,4 +24,5 @@ pub(super) mod show_run;
 mod slot_actions;
 pub(super) mod suggestions;
 pub(super) mod test_check;
+mod upgrade_actions;
 mod world_actions;

@@ -11,14 +11,14 @@ const INITIALIZABLE: &str = "abstract contract Initializable {
     function _disableInitializers() internal { version = 255; }
 }";
 
-const UUPS: &str = "function proxiableUUID() external pure returns (bytes32) { return 0; }
+pub(crate) const UUPS: &str = "function proxiableUUID() external pure returns (bytes32) { return 0; }
     function upgradeToAndCall(address next, bytes calldata) external {
         require(msg.sender == owner);
         assembly { sstore(0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc, next) }
     }";
 
 /// An implementation with an owner, whose `initialize` also runs `setup`.
-fn contract(name: &str, setup: &str, members: &str) -> String {
+pub(crate) fn contract(name: &str, setup: &str, members: &str) -> String {
     format!(
         "contract {name} is Initializable {{ address public owner;
             constructor() {{ _disableInitializers(); }}
@@ -31,12 +31,12 @@ fn source(contracts: &str) -> String {
     format!("import './Initializable.sol';\n{contracts}")
 }
 
-fn project(contracts: &str) -> Repository {
+pub(crate) fn project(contracts: &str) -> Repository {
     Repository::of(&[("src/Initializable.sol", INITIALIZABLE), ("src/A.sol", &source(contracts))])
 }
 
 /// A project whose last commit has the old contracts.
-fn upgrade(old: &str, new: &str) -> Repository {
+pub(crate) fn upgrade(old: &str, new: &str) -> Repository {
     let repository = project(old);
     repository.write("src/A.sol", &source(new));
     repository
@@ -55,14 +55,14 @@ fn titles(report: &Value) -> Vec<String> {
 }
 
 #[track_caller]
-fn check(repository: &Repository, expected: &[&str]) -> Value {
+pub(crate) fn check(repository: &Repository, expected: &[&str]) -> Value {
     let report = repository.run_for("fuzz", 24_000);
     crate::support::assert_fuzzed(&report);
     assert_eq!(titles(&report), expected, "{}", report["findings"]);
     report
 }
 
-fn notes(report: &Value) -> String {
+pub(crate) fn notes(report: &Value) -> String {
     report["not_checked"].to_string()
 }
 
@@ -82,7 +82,7 @@ fn a_variable_that_only_the_initializer_sets_is_found_by_calls_after_the_upgrade
     );
     let finding = &report["findings"][0];
     assert_eq!((&finding["format"], &finding["upgraded_from"]), (&4.into(), &"the last commit".into()));
-    assert!(finding["because"].as_str().unwrap().contains("set `upgrade.from`"), "{finding}");
+    assert!(finding["because"].as_str().unwrap().starts_with("If nothing is deployed yet"), "{finding}");
 
     repository.0.write("bellwether.toml", "upgrade.from = \"none\"");
     check(&repository, &[]);

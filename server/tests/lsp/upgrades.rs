@@ -90,6 +90,26 @@ fn earlier_edits_are_compared_with_the_last_commit() {
 }
 
 #[test]
+fn a_quick_fix_says_that_nothing_is_deployed() {
+    let project = Project::files(&[("foundry.toml", ""), ("src/Vault.sol", BEFORE)]);
+    commit(&project.root());
+    let vault = project.path("src/Vault.sol");
+    std::fs::write(&vault, after()).unwrap();
+    let mut client = Client::open_folder(&project.root(), project.options());
+    client.open(&vault);
+    let found = client.diagnostics_with(&vault, "the changed layout", |shown| !shown.is_empty());
+    let context = json!({ "diagnostics": [], "only": ["quickfix"] });
+    let params = json!({ "textDocument": { "uri": uri(&vault) }, "range": found[0]["range"], "context": context });
+    let actions = client.request("textDocument/codeAction", params);
+    assert_eq!(actions[0]["title"], "Nothing is deployed yet");
+    project.apply(&actions[0]["edit"]);
+    let settings = project.path("bellwether.toml");
+    client.notify("workspace/didChangeWatchedFiles", json!({ "changes": [{ "uri": uri(&settings), "type": 1 }] }));
+    client.diagnostics_with(&vault, "nothing once no version is deployed", <[Value]>::is_empty);
+    client.shut_down();
+}
+
+#[test]
 fn a_base_that_does_not_compile_keeps_the_finding() {
     let project = Project::files(&[("foundry.toml", ""), ("src/Vault.sol", BEFORE)]);
     commit(&project.root());
@@ -172,7 +192,7 @@ contract Vault {
     let needs_upgrade = |shown: &[Value]| summary(shown).iter().filter(|it| it.contains("after an upgrade")).count();
     let found = client.diagnostics_with(&vault, "both findings", |shown| needs_upgrade(shown) == 2);
     let error = found.iter().find(|diagnostic| diagnostic["severity"] == 1).unwrap();
-    assert!(hover(&mut client, &vault, error).contains("set `upgrade.from`"));
+    assert!(hover(&mut client, &vault, error).contains("If nothing is deployed yet, set `upgrade.from"));
 
     let migration = "uint256 step; function initializeV2() external { require(version == 1); version = 2; step = 5; }";
     edit(&mut client, &broken, "uint256 step;", migration);

@@ -3,7 +3,7 @@
 
 use super::missing_worlds::MissingWorlds;
 use bellwether_evm::code::{Programs, predecessor};
-use bellwether_finding::{Finding, LayoutChecks};
+use bellwether_finding::{Base, Finding, LayoutChecks};
 use bellwether_oracle::witness::Skip;
 use bellwether_source::{compile::Build, project::Config};
 use bellwether_world::harness::{Harness, Key};
@@ -18,6 +18,8 @@ pub(super) struct Baseline {
     pub(super) gap: Option<Skip>,
     /// Whether the user has said that nothing is deployed, so that there is no base.
     pub(super) is_undeployed: bool,
+    /// Whether the user has named the base as the deployed revision.
+    pub(super) is_deployed: bool,
     pub(super) missing: MissingWorlds,
     /// Contracts as they were first seen.
     first: BTreeMap<Key, Arc<Harness>>,
@@ -33,6 +35,13 @@ pub(super) struct OlderBuild {
     pub(super) name: String,
     pub(super) build: Arc<Build>,
     pub(super) programs: Arc<Programs>,
+    is_deployed: bool,
+}
+
+impl OlderBuild {
+    pub(super) fn as_base(&self) -> Base<'_> {
+        Base { build: &self.build, programs: &self.programs, name: &self.name, is_deployed: self.is_deployed }
+    }
 }
 
 /// The layout comparisons of one contract.
@@ -80,7 +89,8 @@ impl Baseline {
         if self.is_undeployed {
             return None;
         }
-        if let Some(known) = self.gap.clone().map(Err).or_else(|| self.committed.clone().map(Ok)) {
+        let committed = self.committed.clone().map(|build| OlderBuild { is_deployed: self.is_deployed, ..build });
+        if let Some(known) = self.gap.clone().map(Err).or_else(|| committed.map(Ok)) {
             return Some(known);
         }
         let key = contract_key(harness);
@@ -89,7 +99,7 @@ impl Baseline {
         let first = self.first.get(&key).or_else(|| self.first.values().find(was_moved)).unwrap_or(harness).clone();
         let (build, programs) = (first.build.clone(), first.programs.clone());
         self.first.insert(key, first);
-        Some(Ok(OlderBuild { name: "the first build of this session".to_owned(), build, programs }))
+        Some(Ok(OlderBuild { name: "the first build of this session".to_owned(), build, programs, is_deployed: false }))
     }
 
     /// Sets the build of the last commit, or none.
@@ -98,7 +108,7 @@ impl Baseline {
         self.committed = committed.map(|build| {
             let known = known.filter(|known| Arc::ptr_eq(&known.build, &build));
             let programs = known.map_or_else(|| Arc::new(Programs::of(&build)), |known| known.programs);
-            OlderBuild { name: name.to_owned(), build, programs }
+            OlderBuild { name: name.to_owned(), build, programs, is_deployed: false }
         });
     }
 

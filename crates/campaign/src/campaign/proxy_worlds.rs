@@ -25,7 +25,7 @@ impl Campaign {
                 Some(Err(gap)) => Checked::Skipped(Skip::pending(gap.reason.clone(), gap.remedy)),
                 _ => {
                     let base = base.as_ref().and_then(|base| base.as_ref().ok());
-                    let base = base.map(|base| (&base.build, &base.programs, base.name.as_str()));
+                    let base = base.map(|base| base.as_base());
                     checks.proxy_world((inferred, world), base, &self.plans, config)
                 }
             };

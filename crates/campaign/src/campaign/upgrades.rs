@@ -1,7 +1,7 @@
 //! Upgrades: the storage layout of each contract, compared with that of its older build.
 
 use super::{
-    baseline::{Baseline, Compared, OlderBuild, Outcome, contract_key},
+    baseline::{Baseline, Compared, Outcome, contract_key},
     model::Campaign,
 };
 use bellwether_finding::{Discovery, LAST_COMMIT, LayoutChecks};
@@ -41,6 +41,11 @@ impl Campaign {
     /// Sets whether nothing is deployed yet, so that no contract is compared with an older build.
     pub fn set_undeployed(&self, is_undeployed: bool) {
         self.lock_baseline().is_undeployed = is_undeployed;
+    }
+
+    /// Sets whether the user has named the base revision as the deployed one.
+    pub fn set_base_deployed(&self, is_deployed: bool) {
+        self.lock_baseline().is_deployed = is_deployed;
     }
 
     /// The layout comparisons and upgrades that were skipped, each with its remark on the contract.
@@ -127,9 +132,7 @@ impl Campaign {
         if is_certain || checks.may_be_upgradeable(harness, config) {
             let base = self.lock_baseline().of(harness);
             let checked = match base {
-                Some(Ok(OlderBuild { name, build, programs })) => {
-                    LayoutChecks::compare_with_base((&build, &programs, &name), harness, config, discovery)
-                }
+                Some(Ok(older)) => LayoutChecks::compare_with_base(older.as_base(), harness, config, discovery),
                 Some(Err(skip)) => Checked::Skipped(skip),
                 None => Checked::NotApplicable,
             };

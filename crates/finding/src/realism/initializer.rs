@@ -15,8 +15,8 @@ use bellwether_oracle::{
 use bellwether_source::names::is_called_initializer;
 use bellwether_world::{
     harness::Harness,
-    input::{CallId, FunctionId, FunctionKind, Origin, Setup, SetupStep},
-    world::is_initializer,
+    input::{CallId, FunctionId, FunctionKind, InstanceId, Origin, Sequence, Setup, SetupStep},
+    world::{InitializerModifier, initializer_modifier, is_first_initializer, is_initializer},
 };
 
 /// The setup lacks an initializer that the planned one calls. The controls restore it.
@@ -99,9 +99,15 @@ fn before(finding: &Finding, initializer: CallId, oracles: &mut OracleSet) -> Op
         true => harness.repeated_test(&sequence.setup).is_some(),
         false => harness.has_fixed_setup() && !harness.is_scripted() && has_factory,
     };
+    if has_factory && is_template(finding, target) && !is_destroyed(finding, target) {
+        return Some(Assumption::OpenInitializer(name));
+    }
     if !is_of_test && (harness.has_fixed_setup() || instance.origin == Origin::Created) {
         // A recorded fixture may end before its tests initialize the contract.
         return harness.recorded().filter(|_| !harness.is_scripted()).map(|_| Assumption::OpenInitializer(name));
+    }
+    if traits(violation.oracle).takes_control && !has_factory && is_left_open_by_new_proxy(finding, initializer) {
+        return inherits_first_initializer(harness, target).then_some(Assumption::OpenInitializer(name));
     }
     let is_proxy = instance.interface.functions.iter().any(|function| function.kind == FunctionKind::Fallback);
     if is_proxy && traits(violation.oracle).chooses_code && !has_factory && !is_of_test {
@@ -130,6 +136,50 @@ fn before(finding: &Finding, initializer: CallId, oracles: &mut OracleSet) -> Op
     })
 }
 
+/// Whether an instance is only the code that a factory's proxies or clones run: a step that cannot be repeated has created it, and it
+/// holds nothing.
+fn is_template(Finding { harness, sequence, .. }: &Finding, id: InstanceId) -> bool {
+    let instance = harness.calls.instance(id);
+    if instance.origin != Origin::Created {
+        return false;
+    }
+    let steps = Executed::all(harness, &Sequence { setup: sequence.setup.clone(), transactions: Vec::new() });
+    let (Some(creation), Some(last)) = (steps.iter().find(|step| step.after.has_code(instance.address)), steps.last())
+    else {
+        return false;
+    };
+    let is_once =
+        creation.call.call.function == FunctionId::CONSTRUCTOR || !succeeds(harness, &creation.call, &creation.after);
+    is_once
+        && last.after.balance(instance.address).is_zero()
+        && last.after.words(instance.address).all(|word| word.is_zero())
+}
+
+/// Whether a function is a reinitializer, and the setup has run the initializer that a new proxy starts with.
+fn is_left_open_by_new_proxy(Finding { harness, sequence, .. }: &Finding, call: CallId) -> bool {
+    let Some(contract) = harness.contract_of(call.target) else { return false };
+    let (build, calls) = (&harness.build, &harness.calls);
+    let is_first = |(_, other): &(usize, CallId)| {
+        other.target == call.target && is_first_initializer(build, contract, calls.function(*other))
+    };
+    harness.upgraded_from().is_none()
+        && initializer_modifier(build, contract, calls.function(call)) == Some(InitializerModifier::Reinitializer)
+        && planned_initializers(harness, &sequence.setup).iter().any(is_first)
+}
+
+/// Whether an earlier version, which is a base, defines the first initializer. Such an heir may only be reached by an upgrade.
+fn inherits_first_initializer(harness: &Harness, id: InstanceId) -> bool {
+    let Harness { build, calls, .. } = harness;
+    let Some(contract) = harness.contract_of(id) else { return false };
+    let firsts = calls.instance(id).interface.functions.iter().filter(|it| is_first_initializer(build, contract, it));
+    firsts.filter_map(|function| harness.definition(CallId { target: id, function: function.id })).all(
+        |(source, span)| {
+            let mut others = build.contract_ids().filter(|other| *other != contract).map(|other| build.contract(other));
+            others.any(|base| base.source == source && base.span.contains(span) && base.is_deployable())
+        },
+    )
+}
+
 fn is_open_on_implementation(finding: &Finding, initializer: CallId) -> bool {
     on_implementation(finding, initializer.target).is_some_and(|sequence| {
         let mut steps = Executed::all(&finding.harness, &sequence).into_iter().skip(sequence.setup.steps().len());
@@ -138,7 +188,7 @@ fn is_open_on_implementation(finding: &Finding, initializer: CallId) -> bool {
 }
 
 /// The initializers of the planned setup, each with the index of its step: the call in a proxy's constructor, or a
-/// call that succeeds only once. After an instance's first, the name must say so too.
+/// call that succeeds only once. After an instance's first, its name or a modifier must say so too.
 fn planned_initializers(harness: &Harness, setup: &Setup) -> Vec<(usize, CallId)> {
     let mut found: Vec<(usize, CallId)> = Vec::new();
     for (at, step) in Executed::planned(harness, setup).iter().enumerate().filter(|(_, it)| it.succeeded) {
@@ -150,7 +200,7 @@ fn planned_initializers(harness: &Harness, setup: &Setup) -> Vec<(usize, CallId)
             found.extend(function.map(|it| (at, CallId { function: it.id, ..call })));
         } else if harness.contract_of(call.target).is_some()
             && (found.iter().all(|it| it.1.target != call.target)
-                || is_called_initializer(&harness.calls.function(call).name))
+                || is_initializer(&harness.build, harness.contract_of(call.target), harness.calls.function(call)))
             && !succeeds(harness, &step.call, &step.after)
         {
             found.push((at, call));

@@ -27,10 +27,11 @@ use std::sync::Arc;
 type Detector = fn(&Case, &mut OracleSet) -> Option<Suspicion>;
 
 /// Those that change the setup come first, since the others keep it.
-const DETECTORS: [Detector; 12] = [
+const DETECTORS: [Detector; 13] = [
     test_steps::impossible,
     implementation::bare,
     roles::trusted_contract,
+    variation::migration_arguments,
     initializer::left_out,
     initializer::front_run,
     initializer::delayed,

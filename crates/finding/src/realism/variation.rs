@@ -30,6 +30,18 @@ pub(super) fn inferred_callee(case: &Case, _: &mut OracleSet) -> Option<Suspicio
     is_inferred.then(|| Suspicion { assumption: Assumption::InferredCallee, controls: Vec::new() })
 }
 
+/// The fuzzer has chosen arguments of the migration. Only the user's own checks say that those are wrong. The control has the planned ones.
+pub(super) fn migration_arguments(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
+    let Finding { harness, sequence, violation, .. } = &case.finding;
+    let planned = harness.calls.proxy_rules()?.with_planned_migration(&sequence.setup)?;
+    let (varied, _) = sequence.setup.steps().iter().zip(planned.steps()).find(|(own, planned)| own != planned)?;
+    let assumption = match traits(violation.oracle).user_check {
+        Some(_) => Assumption::OtherSetup,
+        None => Assumption::MigrationArguments(harness.calls.function(varied.call_id()).name.clone()),
+    };
+    Some(Suspicion { assumption, controls: vec![case.after(planned)] })
+}
+
 /// A harness checks contracts at hard-coded addresses, which the planner filled in place of the harness's own tool.
 pub(super) fn guessed_deployment(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
     let harness = &case.finding.harness;

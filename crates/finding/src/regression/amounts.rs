@@ -8,7 +8,7 @@ use crate::{
 use alloy_primitives::U256;
 use bellwether_oracle::oracle::{self, OracleSet};
 use bellwether_world::{
-    harness::HarnessKind,
+    harness::{Harness, HarnessKind},
     input::{CallId, CallbackAction, Sequence, Setup, SetupStep, Transaction, Value},
 };
 use std::{cmp::Reverse, collections::BTreeMap};
@@ -30,7 +30,7 @@ type Amount = Option<(CallId, usize)>;
 pub(super) fn with_ordinary_amounts(finding: &Finding, replayed: &Replayed<'_>) -> Option<Finding> {
     let (harness, sequence) = (&finding.harness, &finding.sequence);
     let mut amounts = BTreeMap::<Amount, U256>::new();
-    let mut calls = sequence.transactions.clone();
+    let mut calls = [harness.history_on_new_version(sequence), sequence.transactions.clone()].concat();
     for call in &mut calls {
         each_small(call, &mut |amount, number| amounts.extend([(amount, *number)]));
     }
@@ -48,7 +48,7 @@ pub(super) fn with_ordinary_amounts(finding: &Finding, replayed: &Replayed<'_>) 
         if harness.has_fixed_setup() || harness.suite().is_some() { &[false] } else { &[false, true] };
     for subset in subsets.iter().filter(|_| harness.kind() == HarnessKind::Contract) {
         for (factor, with_setup) in FACTORS.into_iter().flat_map(|factor| setups.iter().map(move |it| (factor, *it))) {
-            let candidate = scaled(sequence, subset, U256::from(factor), with_setup)?;
+            let candidate = scaled(harness, sequence, subset, U256::from(factor), with_setup)?;
             if !shows(harness, &mut executor, &mut oracles, &candidate, &finding.violation) {
                 continue;
             }
@@ -69,7 +69,13 @@ pub(super) fn with_ordinary_amounts(finding: &Finding, replayed: &Replayed<'_>) 
 }
 
 /// A sequence with some amounts multiplied. With `with_setup`, so are the same numbers in the calls of its setup.
-fn scaled(sequence: &Sequence, amounts: &[(Amount, U256)], factor: U256, with_setup: bool) -> Option<Sequence> {
+fn scaled(
+    harness: &Harness,
+    sequence: &Sequence,
+    amounts: &[(Amount, U256)],
+    factor: U256,
+    with_setup: bool,
+) -> Option<Sequence> {
     let (mut steps, mut transactions) = (sequence.setup.steps().to_vec(), sequence.transactions.clone());
     for call in &mut transactions {
         each_small(call, &mut |own, number| {
@@ -80,6 +86,9 @@ fn scaled(sequence: &Sequence, amounts: &[(Amount, U256)], factor: U256, with_se
     }
     for step in steps.iter_mut().filter(|_| with_setup) {
         let SetupStep::Call(call) = step else { continue };
+        if harness.calls.proxy_rules().is_some_and(|rules| rules.is_fixed(call)) {
+            continue;
+        }
         each_small(call, &mut |_, number| {
             if amounts.iter().any(|(_, same)| same == number) {
                 *number *= factor;

@@ -9,7 +9,9 @@ use super::{
     heir::{Heir, has_tests},
     inheriting, library,
     model::{Item, Statement, code_of, uses},
-    own_proxy::OwnProxy,
+    old_version::{OldForm, OldVersionFile, Request},
+    own_proxy::{OwnProxy, ProxyKind},
+    plan::UPGRADE_HELPER,
     print::{
         Printer,
         wrap::{self, comment_line, path_string},
@@ -33,6 +35,7 @@ use semver::{Version, VersionReq};
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Component, Path, PathBuf},
+    rc::Rc,
 };
 
 /// The oldest compiler for a test that loads its contracts by name: the first with both `abicoder v2` and `unicode` strings.
@@ -57,6 +60,9 @@ pub(super) struct Target<'a> {
     pub(super) uses_framework: bool,
     /// The test inherits the test contract of its world even if that has tests, in place of repeating its setup.
     pub(super) inherits_tests: bool,
+    pub(super) old_form: OldForm,
+    /// The texts of the files with old versions that the test file has so far.
+    pub(super) old_versions: &'a [String],
 }
 
 /// Whether a file has generated tests that inherit other tests. Later ones join them.
@@ -79,6 +85,8 @@ pub(super) struct Functions<'a> {
     pub(super) set_up: Vec<Statement>,
     /// The name, the comment and the body of the test.
     pub(super) test: Option<(&'a str, &'a [String], Vec<Statement>)>,
+    /// The parameter of a fuzz test.
+    pub(super) parameter: String,
     /// The message of failing assertions.
     pub(super) message: &'a str,
 }
@@ -108,6 +116,8 @@ pub(super) struct Draft {
     pub(super) mocks: Vec<String>,
     /// The file with the wrapper of a library, if that needs an older compiler than the test.
     pub(super) wrapper: Option<String>,
+    /// The file with the old version of an upgrade.
+    pub(super) old_version: Option<Rc<OldVersionFile>>,
     /// Names that the file may have in scope without mentioning them.
     pub(super) in_scope: BTreeSet<String>,
 }
@@ -179,10 +189,15 @@ impl Frame<'_> {
         }
         let inherited = Vec::from_iter(parent.into_iter().flat_map(inheriting::state_variables));
         taken.extend(inherited.iter().map(|(name, _)| (*name).to_owned()));
+        let project = self.target.project;
         let mut types = SourceTypes::new(harness, &self.solc, self.target.imports_types, taken);
         if self.target.imports_types && self.target.uses_framework && harness.calls.instances().iter().any(is_proxy) {
-            types.own_proxy = OwnProxy::of(self.target.project, &self.solc);
+            types.own_proxy = OwnProxy::of(project, &self.solc, ProxyKind::of(harness, project));
         }
+        let import_path = |path: &Path, is_dependency| self.path_literal(path, is_dependency);
+        let (test, existing) = (self.target.path, self.target.old_versions);
+        let request = Request { harness, project, test, solc: &self.solc, existing, import_path: &import_path };
+        types.old_file = OldVersionFile::of(&request, self.target.old_form).map(Rc::new);
         for (name, ty) in inherited {
             if let Some(contract) = ty.strip_prefix("contract ") {
                 types.know(name, contract);
@@ -222,14 +237,20 @@ impl Frame<'_> {
             let comment = String::from_iter(comment.iter().map(|it| format!("    {slashes}{}\n", comment_line(it))));
             Item {
                 name: name.to_owned(),
-                text: comment + &printer.function(&format!("function {name}() public{view}"), &body),
+                text: comment
+                    + &printer.function(&format!("function {name}({}) public{view}", functions.parameter), &body),
             }
         });
-        let mut code = String::from_iter(set_up.iter().chain(&test).map(|it| it.text.as_str()));
+        let upgrade = writer.upgrade.clone().map(|body| Item {
+            name: UPGRADE_HELPER.to_owned(),
+            text: printer.function(&format!("function {UPGRADE_HELPER}() internal"), &writer.with_locals(body)),
+        });
+        let mut code = String::from_iter(set_up.iter().chain(&test).chain(&upgrade).map(|it| it.text.as_str()));
         let abi = writer.abi.borrow();
         let arrays = abi.helpers.iter().map(|(name, text)| Item { name: name.clone(), text: text.clone() });
         let helpers = library::helpers(&code).into_iter().map(|helper| Item { text: rewrite(&helper.text), ..helper });
-        let helpers = Vec::from_iter(helpers.chain(arrays.filter(|array| uses(&code, &array.name))));
+        let helpers =
+            Vec::from_iter(upgrade.into_iter().chain(helpers).chain(arrays.filter(|array| uses(&code, &array.name))));
         code.extend(helpers.iter().map(|helper| helper.text.as_str()));
 
         // A contract that the test joins may have derived ones.
@@ -376,9 +397,13 @@ impl Frame<'_> {
                     by_path.entry(self.import_path(build.source(*id))).or_default().push(name.clone());
                 }
                 Provider::OwnProxy => {
-                    let path =
-                        writer.types.borrow().own_proxy.as_ref().map(|proxy| self.path_literal(&proxy.path, true));
-                    by_path.entry(path.unwrap_or_default()).or_default().push(name.clone());
+                    let path = writer.types.borrow().own_proxy.as_ref().map(|proxy| proxy.path_of(name));
+                    by_path.entry(self.path_literal(&path.unwrap_or_default(), true)).or_default().push(name.clone());
+                }
+                Provider::OldVersion => {
+                    draft.old_version.clone_from(&writer.types.borrow().old_file);
+                    let path = draft.old_version.as_ref().map(|file| file.path.clone());
+                    by_path.entry(self.path_literal(&path.unwrap_or_default(), false)).or_default().push(name.clone());
                 }
                 Provider::SupportFile => draft.mocks.push(name.clone()),
             }

@@ -14,8 +14,14 @@ use semver::Version;
 use std::collections::BTreeSet;
 
 /// The files of forge-std that declare what tests use, `Test.sol` first.
-const FILES: [&str; 5] =
-    ["src/Test.sol", "src/Vm.sol", "src/StdAssertions.sol", "src/StdCheats.sol", "src/StdError.sol"];
+const FILES: [&str; 6] = [
+    "src/Test.sol",
+    "src/Vm.sol",
+    "src/StdAssertions.sol",
+    "src/StdCheats.sol",
+    "src/StdError.sol",
+    "src/StdUtils.sol",
+];
 
 /// The cheatcodes that generated tests call.
 pub(super) const CHEATCODES: [&str; 38] = [

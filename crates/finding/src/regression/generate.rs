@@ -5,6 +5,7 @@ use super::{
     draft::{Draft, Target, inherits_tests},
     error::RegressionError,
     inheriting, library,
+    old_version::{self, OldForm},
     placement::{file, place},
     plan::Plan,
     verify::{Verified, VerifyError, verify},
@@ -21,7 +22,11 @@ use std::path::{Path, PathBuf};
 /// The file name used to verify a test whose destination is outside the project.
 pub(super) const OUTSIDE: &str = "Outside.bellwether.t.sol";
 
-/// The current contents of the test file, its support file and its wrapper file.
+const NO_FUZZ_TEST: RegressionError = RegressionError::NotVisible {
+    why: "a fuzz test needs forge-std, and an amount that can vary while the rest of the test stays the same",
+};
+
+/// The current contents of the test file, its support file, its wrapper file and its old versions.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TestFiles {
     /// The test file.
@@ -30,6 +35,8 @@ pub struct TestFiles {
     support_path: PathBuf,
     support: Option<String>,
     wrapper: Option<String>,
+    old_versions: Vec<String>,
+    adds_fuzz_test: bool,
 }
 
 /// The request for a test that replays a sequence, and checks `assertions` after the last call.
@@ -58,7 +65,7 @@ pub struct FileChange {
 pub struct GeneratedTest {
     /// The name of its function.
     pub name: String,
-    /// The test file, then the support file and the wrapper file if they change. Empty if the file has the test already.
+    /// The test file, then each other file that changes. Empty if the file has the test already.
     pub changes: Vec<FileChange>,
 }
 
@@ -88,11 +95,26 @@ impl TestFiles {
     ) -> Result<Self, E> {
         let support_path = library::support_path(path, project);
         let (text, wrapper) = (read(path)?, read(&library::wrapper_path(path))?);
-        Ok(Self { path: path.to_owned(), text, support: read(&support_path)?, support_path, wrapper })
+        let mut old_versions = Vec::new();
+        while let Some(text) = read(&old_version::path_of(path, old_versions.len() + 1))? {
+            old_versions.push(text);
+        }
+        let support = read(&support_path)?;
+        Ok(Self { path: path.to_owned(), text, support, support_path, wrapper, old_versions, adds_fuzz_test: false })
     }
 
-    /// The shrunk test of a finding with ordinary amounts and with its own, then the same in all of the fuzzer's world, then one that
-    /// imports nothing. None has been compiled. If the file has one of them already, that is the only result.
+    /// Makes each draft add a fuzz test beside the fixed one.
+    #[must_use]
+    pub fn with_fuzz_test(self) -> Self {
+        Self { adds_fuzz_test: true, ..self }
+    }
+
+    pub fn adds_fuzz_test(&self) -> bool {
+        self.adds_fuzz_test
+    }
+
+    /// The shrunk test of a finding with ordinary amounts and with its own, then that with an old version as bytecode, then the same in all
+    /// of the fuzzer's world, then one that imports nothing. None has been compiled. If the file has one of them already, that is the only result.
     ///
     /// # Errors
     ///
@@ -103,31 +125,65 @@ impl TestFiles {
         Ok(drafts.iter().find(|draft| draft.changes.is_empty()).cloned().map_or(drafts, |present| vec![present]))
     }
 
-    /// The four [`drafts`](Self::drafts), as far as they can be written.
+    /// The five [`drafts`](Self::drafts), as far as they can be written.
     fn in_each_style(
         &self,
         finding: &Finding,
         project: &Project,
-    ) -> Result<[Option<GeneratedTest>; 4], RegressionError> {
+    ) -> Result<[Option<GeneratedTest>; 5], RegressionError> {
         let target = self.target(Some(&finding.harness), project);
         let whole = Plan::new(finding)?.or_by_effects(target);
-        let shrunk = self.placed(&whole.shrunk_draft(target)?)?;
+        let shrunk = self.shrunk(&whole, finding, target)?;
         let ordinary = whole.with_ordinary_amounts().and_then(|finding| {
-            let draft = Plan::new(&finding).and_then(|plan| plan.or_by_effects(target).shrunk_draft(target));
-            self.placed(&draft.ok()?).ok()
+            self.shrunk(&Plan::new(&finding).ok()?.or_by_effects(target), &finding, target).ok()?
         });
+        let old_form = if target.old_form == OldForm::Source { OldForm::Bytecode } else { target.old_form };
+        let target = Target { old_form, ..target };
+        let as_bytecode = finding.harness.upgraded_from().and_then(|_| self.shrunk(&whole, finding, target).ok()?);
+        if self.adds_fuzz_test {
+            let drafts = [ordinary, shrunk, as_bytecode, None, None];
+            return if drafts.iter().any(Option::is_some) { Ok(drafts) } else { Err(NO_FUZZ_TEST) };
+        }
         let target = Target { inherits_tests: true, ..target };
         let [typed, plain] = [target, Target { imports_types: false, uses_framework: false, ..target }]
             .map(|target| whole.draft(target).and_then(|it| self.placed(&it)).ok());
-        Ok([ordinary, Some(shrunk), typed, plain])
+        Ok([ordinary, shrunk, as_bytecode, typed, plain])
+    }
+
+    /// The shrunk test of a plan. `None` if a fuzz test is wanted beside it, and there is none.
+    fn shrunk(
+        &self,
+        plan: &Plan<'_>,
+        finding: &Finding,
+        target: Target<'_>,
+    ) -> Result<Option<GeneratedTest>, RegressionError> {
+        let (draft, shrunk) = plan.shrunk_with_plan(target)?;
+        let mut test = self.placed(&draft)?;
+        if !self.adds_fuzz_test {
+            return Ok(Some(test));
+        }
+        let Some(fuzz) = shrunk.as_ref().unwrap_or(plan).fuzz_draft(finding, target) else { return Ok(None) };
+        let mut files = self.clone();
+        files.apply(&test);
+        for change in files.placed(&Draft { old_version: None, ..fuzz })?.changes {
+            match test.changes.iter_mut().find(|earlier| earlier.path == change.path) {
+                Some(earlier) => earlier.after = change.after,
+                None => test.changes.push(change),
+            }
+        }
+        Ok(Some(test))
     }
 
     fn target<'a>(&'a self, harness: Option<&Harness>, project: &'a Project) -> Target<'a> {
+        let is_self_contained = !self.path.starts_with(&project.root) || !project.may_write_test(&self.support_path);
+        let may_write_old = project.may_write_test(&old_version::path_of(&self.path, self.old_versions.len() + 1));
         Target {
             project,
+            old_form: if is_self_contained || !may_write_old { OldForm::Inline } else { OldForm::Source },
+            old_versions: &self.old_versions,
             path: &self.path,
             is_in_place: harness.and_then(|harness| host_of(harness, project)).is_some_and(|it| it == self.path),
-            is_self_contained: !self.path.starts_with(&project.root) || !project.may_write_test(&self.support_path),
+            is_self_contained,
             imports_types: true,
             uses_framework: true,
             inherits_tests: self.text.as_deref().is_some_and(inherits_tests),
@@ -155,7 +211,22 @@ impl TestFiles {
             }
             _ => {}
         }
+        if let Some(file) = &draft.old_version {
+            changes.extend(file.text.clone().map(|after| FileChange { path: file.path.clone(), before: None, after }));
+        }
         Ok(GeneratedTest { name, changes })
+    }
+
+    /// Takes over the changes of a test.
+    fn apply(&mut self, test: &GeneratedTest) {
+        for FileChange { path, after, .. } in test.changes.iter().cloned() {
+            match path {
+                _ if path == self.path => self.text = Some(after),
+                _ if path == self.support_path => self.support = Some(after),
+                _ if path == library::wrapper_path(&self.path) => self.wrapper = Some(after),
+                _ => self.old_versions.push(after),
+            }
+        }
     }
 
     /// The change of the test file, then that of the support file if it lacks some of these mocks.
@@ -181,14 +252,7 @@ impl TestFiles {
             plan.draft(Target { inherits_tests: true, ..target })
         };
         let test = self.placed(&draft?)?;
-        for change in &test.changes {
-            let text = match &change.path {
-                path if *path == self.path => &mut self.text,
-                path if *path == self.support_path => &mut self.support,
-                _ => &mut self.wrapper,
-            };
-            *text = Some(change.after.clone());
-        }
+        self.apply(&test);
         Ok(test)
     }
 
@@ -215,17 +279,24 @@ impl TestFiles {
         let mut twins = Vec::new();
         if !self.path.starts_with(&project.root) {
             let inside = Self::read(&project.root.join(OUTSIDE), project, |_| Ok::<_, VerifyError>(None))?;
+            let inside = Self { adds_fuzz_test: self.adds_fuzz_test, ..inside };
             let styles = [self, &inside].map(|files| files.in_each_style(finding, project));
             let [outside, inside] =
                 styles.map(|style| style.map_err(|error| VerifyError::OtherFailure(error.to_string())));
             twins.extend(outside?.into_iter().zip(inside?).filter_map(|(outside, inside)| outside.zip(inside)));
         }
+        let old_paths = Vec::from_iter((1..=self.old_versions.len()).map(|it| old_version::path_of(&self.path, it)));
         let mut error = VerifyError::Green;
         for draft in drafts {
             let checked = twins.iter().find(|(outside, _)| *outside == draft).map_or(&draft, |(_, inside)| inside);
             let mut files = Vec::from_iter(checked.changes.iter().map(|change| (&*change.path, &*change.after)));
             // An unsaved support file is not on disk.
-            files.extend(self.support.as_deref().filter(|_| files.len() == 1).map(|text| (&*self.support_path, text)));
+            let has_support = files.is_empty() || files.iter().any(|(path, _)| *path == self.support_path);
+            files.extend(self.support.as_deref().filter(|_| !has_support).map(|text| (&*self.support_path, text)));
+            let old_versions = old_paths.iter().zip(&self.old_versions).map(|(path, text)| (&**path, &**text));
+            if !files.is_empty() && twins.is_empty() {
+                files.extend(old_versions);
+            }
             let wrapper_path = library::wrapper_path(&self.path);
             let wrapper = self.wrapper.as_deref().filter(|_| !files.is_empty() && twins.is_empty());
             files.extend(wrapper.map(|text| (&*wrapper_path, text)));

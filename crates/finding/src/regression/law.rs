@@ -13,7 +13,7 @@ use alloy_primitives::{Address, U256, U512};
 use bellwether_evm::evm::{CallKind, CallNode, FailureKind, selectors::PANIC};
 use bellwether_oracle::{
     experiment::{
-        Asset, Change, CheckFailure, Divergence, Effect, Excuse, Law, Place, Query, Relation, Term, magnitude,
+        Asset, Balances, Change, CheckFailure, Divergence, Effect, Excuse, Law, Place, Query, Relation, Term, magnitude,
     },
     oracle::{
         self, Arrival, Cause, Compared, Difference, Evidence, Expected, Getter, Grounds, OutOfOrder, Overwriting,
@@ -228,9 +228,18 @@ impl Derivation<'_, '_> {
     }
 
     fn of_proxy_fault(&self, fault: &ProxyFault) -> Law {
+        let is_getter = self
+            .last()
+            .transaction
+            .as_ref()
+            .is_some_and(|it| !self.last().harness.calls.function(it.call).can_change_state());
         match fault {
+            ProxyFault::Lost { actual: CallResult(None), expected }
+                if !is_getter || expected.0.as_ref().is_none_or(|it| it.is_empty()) =>
+            {
+                self.lost_payout().unwrap_or_else(Law::succeeds)
+            }
             ProxyFault::RefusedMigration
-            | ProxyFault::Lost { actual: CallResult(None), .. }
             | ProxyFault::Unset { effect: UnsetEffect::Ends { actual: CallResult(None), .. }, .. } => Law::succeeds(),
             ProxyFault::Lost { expected: CallResult(None), .. }
             | ProxyFault::Unset { effect: UnsetEffect::Ends { if_set: CallResult(None), .. }, .. }
@@ -250,6 +259,19 @@ impl Derivation<'_, '_> {
                 bounded(Place::Ether(*account), *balance, None)
             }
         }
+    }
+
+    /// The law that the last call pays its sender what it does if the new version makes all calls.
+    fn lost_payout(&self) -> Option<Law> {
+        let Finding { harness, sequence, .. } = self.finding;
+        let (fresh, calls) = harness.on_new_deployment(sequence)?;
+        let last = Replayed::of(fresh, None, &calls)?.last;
+        let ledger = Balances::default().ledger(fresh, &last.before, &last.after, &last.outcome.logs);
+        let (asset, account, gain) =
+            ledger.entries().find(|(_, to, change)| *to == last.call.sender && change.is_positive())?;
+        let holding = Place::holding(asset, account);
+        let expected = Term::Sum(vec![Term::Read(holding.clone(), 1), Term::Number(magnitude(gain))]);
+        Some(Law::equal(Term::Read(holding, 0), expected))
     }
 
     /// The law of a finding for which its oracle has no evidence, if there is one.

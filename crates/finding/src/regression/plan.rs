@@ -1,5 +1,10 @@
 //! A [`Plan`] is the content of a test before it is written: a shrunk script, and what its last call must not do.
 
+mod fuzz;
+mod upgrade;
+
+pub(super) use upgrade::UPGRADE_HELPER;
+
 use super::{
     amounts::with_ordinary_amounts,
     assertion::Assertion,
@@ -7,6 +12,7 @@ use super::{
     draft::{Draft, Functions, Target},
     effects::Effects,
     error::RegressionError,
+    fuzzed_amount::FuzzedAmount,
     inheriting,
     law::Derivation,
     model::{Check, Statement, TestStep, code_of, simple, uses},
@@ -23,6 +29,7 @@ use bellwether_evm::evm::{SlotAccess, Status};
 use bellwether_oracle::{
     experiment::{Change, CheckFailure, Effect, Law, Term},
     oracle::{Cause, Grounds, TOKENS_TAKEN, is_attack, is_stated, traits},
+    witness::ProxyFault,
 };
 use bellwether_source::project::Project;
 use bellwether_world::{
@@ -31,7 +38,11 @@ use bellwether_world::{
     world::users,
 };
 use heck::ToUpperCamelCase;
-use std::{cell::RefCell, collections::BTreeSet};
+use std::{
+    cell::RefCell,
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+};
 
 /// The message with which a test that pins a behaviour fails.
 pub(super) const PIN_MESSAGE: &str = "the pinned behaviour changed";
@@ -47,6 +58,10 @@ pub(super) struct Plan<'a> {
     laws: Vec<Law>,
     name: String,
     comment: Vec<String>,
+    /// The parameter of a fuzz test.
+    fuzzed: Option<FuzzedAmount>,
+    /// The number of steps at the end of the setup that a fuzz test makes itself.
+    funding: usize,
 }
 
 #[derive(Clone, Copy)]
@@ -129,7 +144,8 @@ impl<'a> Plan<'a> {
         let harness = replay.last.harness;
         let script = Script::of(harness, sequence);
         let needs = Needs::everything(harness, &script, replay.before(script.inherited));
-        Self { harness, script, needs, replay, purpose, laws: Vec::new(), name, comment }.asserting(laws)
+        Self { harness, script, needs, replay, purpose, laws: Vec::new(), name, comment, fuzzed: None, funding: 0 }
+            .asserting(laws)
     }
 
     fn asserting(self, laws: Vec<Law>) -> Self {
@@ -146,8 +162,9 @@ impl<'a> Plan<'a> {
     /// The finding with ordinary amounts, if its law compares values. A check that must fail or pass is best tested at its boundary.
     pub(super) fn with_ordinary_amounts(&self) -> Option<Finding> {
         let Purpose::Finding(finding @ Finding { witness, stored: None, .. }) = self.purpose else { return None };
-        let is_of_layout = witness.proxy_fault.is_some() || !witness.moved.is_empty();
-        let compares_values = matches!(self.effect(), None | Some(Effect::BrokenAnnotation));
+        let is_lost = matches!(witness.proxy_fault, Some(ProxyFault::Lost { .. }));
+        let is_of_layout = witness.proxy_fault.is_some() && !is_lost || !witness.moved.is_empty();
+        let compares_values = is_lost || matches!(self.effect(), None | Some(Effect::BrokenAnnotation));
         if is_of_layout || witness.fork.is_some() || !compares_values {
             return None;
         }
@@ -170,9 +187,14 @@ impl<'a> Plan<'a> {
 
     /// Writes the test without what it does not need.
     pub(super) fn shrunk_draft(&self, target: Target<'_>) -> Result<Draft, RegressionError> {
+        Ok(self.shrunk_with_plan(target)?.0)
+    }
+
+    /// The same, with the shrunk plan if there is one.
+    pub(super) fn shrunk_with_plan(&self, target: Target<'_>) -> Result<(Draft, Option<Self>), RegressionError> {
         let has_keys = match self.purpose {
             // The calls that look for moved variables are not rehearsed, so they get the whole world.
-            Purpose::Finding(finding) if !finding.witness.moved.is_empty() => return self.draft(target),
+            Purpose::Finding(finding) if !finding.witness.moved.is_empty() => return Ok((self.draft(target)?, None)),
             Purpose::Finding(finding) => finding.witness.old_slot.as_ref().is_some_and(|old_slot| old_slot.has_keys),
             Purpose::Pin(_) => false,
         };
@@ -184,10 +206,10 @@ impl<'a> Plan<'a> {
             // An address that could only be written as a literal must stay what it is, which takes new rehearsals.
             match pinned(self.harness, (&plan.script, &plan.needs), &plan.replay, &code) {
                 Some(needs) => kept = needs,
-                None => return Ok(draft),
+                None => return Ok((draft, Some(plan))),
             }
         }
-        self.draft(target)
+        Ok((self.draft(target)?, None))
     }
 
     /// The plan without what its test does not need, but with the addresses of `kept`; `None` if a rehearsal cannot tell.
@@ -265,14 +287,22 @@ impl<'a> Plan<'a> {
         let mut writer = Writer::new(context, (&self.script, &self.needs), frame.types(self.harness), self.attacker());
         writer.has_signatures = self.replay.steps.iter().any(|step| !step.signatures.is_empty());
         writer.wrapper_path = frame.wrapper_path(self.harness);
-        let (set_up, test) = self.bodies(&mut writer)?;
-        let code = format!("{};{}", code_of(&set_up), code_of(&test));
+        let fuzzed = self.fuzzed.map(|fuzzed| (fuzzed, writer.local("amount")));
+        let (set_up, mut test) = self.bodies(&mut writer)?;
+        let code = [&set_up, &test].into_iter().chain(&writer.upgrade).map(|body| code_of(body) + ";").collect();
+        let mut parameter = String::new();
+        if let Some((fuzzed, name)) = fuzzed {
+            (parameter, test) = (fuzzed.parameter(&name), fuzzed.body(&name, &test));
+        }
         let (finding, message) = match self.purpose {
             Purpose::Finding(finding) => (Some(finding.id.clone()), &*finding.what),
             Purpose::Pin(_) => (None, PIN_MESSAGE),
         };
         let test = Some((self.name.as_str(), &self.comment[..], test));
-        Ok((Draft { finding, ..frame.draft(&writer, &self.script, Functions { set_up, test, message }) }, code))
+        Ok((
+            Draft { finding, ..frame.draft(&writer, &self.script, Functions { set_up, test, parameter, message }) },
+            code,
+        ))
     }
 
     /// The statements of `setUp()` and of the test function.
@@ -286,7 +316,8 @@ impl<'a> Plan<'a> {
         };
         // This check needs a recording of every step.
         let records_all = matches!(self.effect(), Some(Effect::SharedSlot(..)));
-        let first_call = self.harness.history_start(&script.steps).unwrap_or_else(|| script.first_call());
+        let first_call =
+            self.harness.history_start(&script.steps).unwrap_or_else(|| script.first_call() - self.funding);
         let split = if is_hosted || records_all { script.inherited } else { first_call };
         if is_hosted {
             writer.enter(self.replay.before(script.inherited));
@@ -312,12 +343,30 @@ impl<'a> Plan<'a> {
         steps.push(step);
         let test = pranks::statements(&steps, !pranks_again);
 
-        let (in_set_up, in_test) = (code_of(&set_up), code_of(&test));
+        let in_set_up = code_of(&set_up);
+        let in_test = format!("{};{}", code_of(&test), code_of(writer.upgrade.as_deref().unwrap_or_default()));
         let start = if is_hosted { Vec::new() } else { writer.start() };
         let set_up = [start, writer.fund(|name| uses(&in_set_up, name)), set_up].concat();
         let funds = writer.fund(|name| !uses(&in_set_up, name) && (uses(&in_test, name) || name.contains('(')));
         let opening = Vec::from_iter(records_all.then(|| simple!("vm.startStateDiffRecording()")));
-        Ok((set_up, [opening, funds, test].concat()))
+        Ok((set_up, [opening, funds, self.fund_fuzzed_amount(writer), test].concat()))
+    }
+
+    /// Gives each account of a fuzz test the ether that it sends with the amount.
+    fn fund_fuzzed_amount(&self, writer: &Writer<'_>) -> Vec<Statement> {
+        let Some(FuzzedAmount { marker, .. }) = self.fuzzed else { return Vec::new() };
+        let calls = self.script.own().iter().filter_map(transaction);
+        let mut payments = BTreeMap::<String, usize>::new();
+        for call in
+            calls.flat_map(|call| std::iter::once(call).chain(call.callback_calls())).filter(|it| it.value == marker)
+        {
+            *payments.entry(writer.address(call.sender)).or_default() += 1;
+        }
+        let deal = |(account, count): (String, usize)| match count {
+            1 => simple!("vm.deal({account}, {account}.balance + {marker})"),
+            _ => simple!("vm.deal({account}, {account}.balance + {count} * uint256({marker}))"),
+        };
+        payments.into_iter().map(deal).collect()
     }
 
     /// The steps of the test function before the last one. Also returns where a law reads an earlier value: the number of calls from
@@ -335,8 +384,22 @@ impl<'a> Plan<'a> {
         (steps, readings)
     }
 
-    /// The steps for a range of the script.
-    fn steps(&self, writer: &mut Writer<'_>, range: std::ops::Range<usize>) -> Vec<TestStep> {
+    /// The steps for a range of the script. One call of a helper stands for those of an upgrade.
+    fn steps(&self, writer: &mut Writer<'_>, mut range: Range<usize>) -> Vec<TestStep> {
+        let Some(helper) = self.upgrade_helper() else { return self.plain_steps(writer, range) };
+        if helper.deployment.is_some_and(|at| at + 1 == range.end) && writer.is_set_up {
+            range.end -= 1;
+        }
+        if !range.contains(&helper.calls.start) {
+            return self.plain_steps(writer, range);
+        }
+        let mut steps = self.plain_steps(writer, range.start..helper.calls.start);
+        steps.push(self.write_upgrade(writer, &helper));
+        steps.extend(self.plain_steps(writer, helper.calls.end..range.end));
+        steps
+    }
+
+    fn plain_steps(&self, writer: &mut Writer<'_>, range: Range<usize>) -> Vec<TestStep> {
         let all = range.map(|at| (&self.script.steps[at], &self.replay.steps[at], self.may_be_rejected(at)));
         writer.steps(&Vec::from_iter(all))
     }
@@ -455,6 +518,11 @@ fn expectation(finding: &Finding, law: &Law) -> String {
     let has_own_rule = traits.user_check.is_some() || traits.checks_conformance || traits.only_reverts;
     if let Some(expectation) = traits.expectation.filter(|_| has_own_rule) {
         return expectation.to_owned();
+    }
+    match &finding.witness.proxy_fault {
+        Some(ProxyFault::Lost { actual, .. }) if actual.succeeded() => return "isUnchangedByUpgrade".to_owned(),
+        Some(ProxyFault::Lost { .. } | ProxyFault::RefusedMigration) => return "worksAfterUpgrade".to_owned(),
+        _ => {}
     }
     let is_judged = finding.witness.law.is_some();
     let observed = match law.effect() {

@@ -7,7 +7,7 @@ use bellwether_source::compile::ContractId;
 use bellwether_world::{
     harness::Harness,
     input::{InstanceId, Sequence, Setup, SetupStep, Transaction},
-    world::{ACTORS, World, foundry::CheatStep},
+    world::{ACTORS, World, foundry::CheatStep, proxied::PROXY_ADMIN},
 };
 use std::collections::BTreeMap;
 
@@ -72,7 +72,7 @@ impl Script {
         self.own().iter().find_map(|step| if let SetupStep::Deploy(it) = step { Some(it.sender) } else { None })
     }
 
-    /// The fuzzer's accounts, then the other senders of a world that the test deploys.
+    /// The fuzzer's accounts, then the other senders of a world that the test deploys, and the dependencies that it only names.
     pub(super) fn accounts(&self, harness: &Harness) -> Vec<Address> {
         let signers = SIGNERS.iter().filter(|_| harness.calls.signs).map(|it| it.address);
         let mut accounts = Vec::from_iter(ACTORS.iter().map(|it| it.address).chain(signers));
@@ -81,7 +81,32 @@ impl Script {
                 accounts.extend(Some(sender).filter(|it| !it.is_zero()));
             }
         }
+        accounts.retain(|account| *account != PROXY_ADMIN);
+        accounts.extend(self.absent_dependencies(harness));
         accounts
+    }
+
+    /// The name of the first parameter for which an address is passed.
+    pub(super) fn parameter_for<'a>(&self, harness: &'a Harness, address: Address) -> Option<&'a str> {
+        let calls = &harness.calls;
+        let mut passed = self.own().iter().flat_map(|step| match step {
+            SetupStep::Deploy(it) => it.arguments.iter().zip(&calls.instance(it.instance).interface.constructor.inputs),
+            SetupStep::Call(it) => it.arguments.iter().zip(&calls.function(it.call).inputs),
+        });
+        let (_, parameter) = passed.find(|(value, it)| value.as_address() == Some(address) && it.name.len() > 2)?;
+        Some(&parameter.name)
+    }
+
+    /// The planned contracts whose deployment was not needed. An account stands for each.
+    fn absent_dependencies(&self, harness: &Harness) -> Vec<Address> {
+        if self.inherited > 0 || harness.has_fixed_setup() {
+            return Vec::new();
+        }
+        let is_deployed = |id| self.steps.iter().any(|step| matches!(step, SetupStep::Deploy(it) if it.instance == id));
+        let planned = harness.setup.deployments().map(|deployment| deployment.instance);
+        let absent = planned.filter(|id| !is_deployed(*id) && !is_hard_coded(harness, *id));
+        let addresses = absent.map(|id| harness.calls.instance(id).address);
+        addresses.filter(|address| self.steps.iter().any(|step| mentions(harness, step, *address))).collect()
     }
 }
 
@@ -104,7 +129,7 @@ impl Needs {
 
 /// The transaction of a step; `None` for a deployment.
 pub(super) fn transaction(step: &SetupStep) -> Option<&Transaction> {
-    if let SetupStep::Call(call) = step { Some(call) } else { None }
+    step.transaction()
 }
 
 pub(super) fn sender(step: &SetupStep) -> Address {

@@ -15,6 +15,7 @@ use bellwether_world::{
     input::{CallbackAction, EnvStep, InstanceId, SetupStep},
 };
 use rehearsal::{Rehearsal, RehearsalResult};
+use revm::bytecode::opcode;
 
 /// The gas after which no further step or wait is tried. It takes about a third of a second.
 const GAS_BUDGET: u64 = 150_000_000;
@@ -86,11 +87,13 @@ impl Shrinker<'_> {
             world && self.script.deployer().is_some_and(|it| Signer::at(it).is_none() && !self.reacts(it));
         // The user's own choice of a chain stays.
         let is_configured = self.harness.world.genesis.chain_id() != 1;
+        let [keeps_chain, keeps_time, keeps_blocks] =
+            [opcode::CHAINID, opcode::TIMESTAMP, opcode::NUMBER].map(|opcode| !world && self.may_run(opcode));
         let changes: [&dyn Fn(&mut Needs); 7] = [
-            &|it| it.chain_id = !world || is_configured,
-            &|it| it.start_time = !(world && clock),
-            &|it| (it.start_block, it.blocks) = (!world, !world),
-            &|it| it.start_block &= !(world && clock),
+            &|it| it.chain_id = keeps_chain || is_configured,
+            &|it| it.start_time = keeps_time || !clock,
+            &|it| (it.start_block, it.blocks) = (keeps_blocks, keeps_blocks),
+            &|it| it.start_block &= keeps_blocks || !clock,
             &|it| it.contract_addresses = kept.contract_addresses,
             // A contract's address follows from its deployer's.
             &|it| it.deployer = it.contract_addresses || kept.deployer || !may_be_test,
@@ -101,6 +104,13 @@ impl Shrinker<'_> {
                 self.attempt(|_, needs| change(needs));
             }
         }
+    }
+
+    /// Whether any code of the world may have an instruction, also beyond the point at which the last call reverts now.
+    fn may_run(&self, opcode: u8) -> bool {
+        let harness = self.harness;
+        let mut programs = harness.code().iter().map(|id| harness.programs.get(*id));
+        harness.has_fixed_setup() || programs.any(|program| program.has_opcode(opcode))
     }
 
     /// Whether an account gets the attacker's code.

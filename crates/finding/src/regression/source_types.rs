@@ -5,7 +5,8 @@ use super::{
     abi::{integer, is_identifier},
     artifacts::compiles_with,
     library::{PROXY, STUB},
-    own_proxy::{self, OwnProxy},
+    old_version::OldVersionFile,
+    own_proxy::OwnProxy,
 };
 use alloy_json_abi::{InternalType, JsonAbi, Param, StateMutability};
 use bellwether_source::{
@@ -23,7 +24,10 @@ use bellwether_world::{
 };
 use heck::ToLowerCamelCase;
 use semver::Version;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::{
+    collections::{BTreeMap, BTreeSet, VecDeque},
+    rc::Rc,
+};
 
 /// The most statements that build the arguments of one call.
 const MAX_STATEMENTS: usize = 64;
@@ -82,6 +86,7 @@ pub(super) enum Provider {
     Source(SourceId),
     SupportFile,
     OwnProxy,
+    OldVersion,
 }
 
 /// The imports and local variables of one test.
@@ -103,8 +108,7 @@ pub(super) struct SourceTypes<'a> {
     variables: BTreeMap<String, String>,
     taken: BTreeSet<String>,
     pub(super) own_proxy: Option<OwnProxy>,
-    /// The calldata with which the next proxy is initialized.
-    pub(super) proxy_data: Option<String>,
+    pub(super) old_file: Option<Rc<OldVersionFile>>,
 }
 
 /// A contract type that a test can name.
@@ -131,7 +135,7 @@ impl<'a> SourceTypes<'a> {
             variables,
             taken,
             own_proxy: None,
-            proxy_data: None,
+            old_file: None,
         }
     }
 
@@ -167,19 +171,8 @@ impl<'a> SourceTypes<'a> {
             // A recording holds other code as bytecode.
             _ if self.harness.recorded().is_some() => None,
             Origin::StandIn => Some((STUB.to_owned(), Vec::new())),
-            Origin::Proxy(implementation) => {
-                let upgrade = self.harness.calls.proxy_rules().and_then(|rules| rules.upgrade.as_ref());
-                let first = upgrade.map_or(implementation, |upgrade| upgrade.old);
-                let implementation = names(self.harness.calls.instance(first).address)?;
-                let data = self.proxy_data.take();
-                if self.own_proxy.as_ref().is_none_or(|proxy| proxy.needs_initializer && data.is_none()) {
-                    return Some((PROXY.to_owned(), vec![implementation]));
-                }
-                self.imports.entry(own_proxy::NAME.to_owned()).or_insert(Provider::OwnProxy);
-                Some((own_proxy::NAME.to_owned(), vec![implementation, data.unwrap_or_else(|| "\"\"".to_owned())]))
-            }
             Origin::Deployed => self.construction(self.type_of(id)?, values, names),
-            Origin::Created | Origin::SetUp => None,
+            Origin::Proxy(_) | Origin::Created | Origin::SetUp => None,
         }
     }
 
@@ -191,6 +184,43 @@ impl<'a> SourceTypes<'a> {
         names: Names<'_>,
     ) -> Option<(String, Vec<String>)> {
         self.construction(self.contract_type(id), values, names)
+    }
+
+    /// The copy of the old version to create with `new`, and the arguments.
+    pub(super) fn creation_of_old_version(
+        &mut self,
+        values: &[Value],
+        names: Names<'_>,
+    ) -> Option<(String, Vec<String>)> {
+        let old = self.harness.upgraded_from()?;
+        let constructor = old.build.contract(old.contract).abi.constructor.as_ref();
+        self.for_old_version(values, constructor.map_or(&[], |it| &it.inputs), names)
+    }
+
+    /// The calldata of a call of the old version's copy.
+    pub(super) fn encoded_for_old_version(&mut self, call: &Transaction, names: Names<'_>) -> Option<String> {
+        let (old, function) = (self.harness.upgraded_from()?, self.harness.calls.function(call.call));
+        let (inputs, [_]) = declaration(&old.build.contract(old.contract).abi, function)? else { return None };
+        let (contract, arguments) = self.for_old_version(&call.arguments, inputs, names)?;
+        Some(self.encoding(&format!("{contract}.{}", function.name), &arguments))
+    }
+
+    /// The name of the old version's copy, and arguments for it. `None` if one has a type that was copied too.
+    fn for_old_version(
+        &mut self,
+        values: &[Value],
+        inputs: &[Param],
+        names: Names<'_>,
+    ) -> Option<(String, Vec<String>)> {
+        let file = self.old_file.clone().filter(|file| file.is_source)?;
+        if inputs.iter().any(|input| file.copied_names.contains(top_name(&source_type(input)))) {
+            return None;
+        }
+        self.attempt(|types| {
+            let arguments = types.arguments(types.contract_type(types.harness.contract), values, inputs, names)?;
+            types.imports.insert(file.name.clone(), Provider::OldVersion);
+            Some((file.name.clone(), arguments))
+        })
     }
 
     fn construction(

@@ -39,7 +39,8 @@ pub(super) fn draft(target: Target<'_>, harness: &Harness, setup: &Setup) -> Opt
         }
         let funds = writer.fund(|name| ACTORS.iter().any(|it| it.name == name) || uses(&code, name));
         let set_up = [writer.start(), funds, vec![Statement::Blank], body].concat();
-        let mut draft = frame.draft(&writer, &script, Functions { set_up, test: None, message: "" });
+        let mut draft =
+            frame.draft(&writer, &script, Functions { parameter: String::new(), set_up, test: None, message: "" });
         let list = format!("    address[] {ACCOUNTS} = [{}];\n", ACTORS.map(|it| it.name).join(", "));
         draft.variables.extend(uses(&code, ACCOUNTS).then(|| Item { name: ACCOUNTS.to_owned(), text: list }));
         let name = &harness.compiled().name;

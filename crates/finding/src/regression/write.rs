@@ -6,6 +6,7 @@ mod deployments;
 mod endings;
 mod host;
 pub(super) mod pranks;
+mod proxies;
 mod time;
 
 use super::{
@@ -13,6 +14,7 @@ use super::{
     framework::Framework,
     inheriting::{self, Getter},
     model::{Statement, code_of, simple, uses},
+    own_proxy::OwnProxy,
     print::wrap::grouped,
     script::{Needs, Script},
     source_types::SourceTypes,
@@ -49,6 +51,13 @@ pub(super) struct Writer<'a> {
     pub(super) has_signatures: bool,
     /// The file of the main contract, if that is a wrapper outside of the test file.
     pub(super) wrapper_path: Option<PathBuf>,
+    /// The body of the helper that makes the upgrade.
+    pub(super) upgrade: Option<Vec<Statement>>,
+    /// The calldata with which the next proxy is initialized.
+    proxy_data: Option<String>,
+    /// The main instance's transparent or beacon proxy with its deployer, and the variable of its beacon.
+    deployed_proxy: Option<(OwnProxy, Address)>,
+    beacon: String,
     /// The variables that are declared if the test uses them.
     variables: Vec<Variable>,
     /// The expressions of type `address` that the test has made so far.
@@ -104,6 +113,10 @@ impl<'a> Writer<'a> {
             changes_state: false,
             has_signatures: false,
             wrapper_path: None,
+            upgrade: None,
+            proxy_data: None,
+            deployed_proxy: None,
+            beacon: String::new(),
             variables,
             named,
             inherited,
@@ -136,7 +149,7 @@ impl<'a> Writer<'a> {
                 _ if attacker == Some(address) && !is_deployer => "attacker",
                 Some(name) => name,
                 None if is_deployer => "deployer",
-                None => "user",
+                None => script.parameter_for(self.harness, address).unwrap_or("user"),
             });
             let is_free =
                 !self.needs.account_addresses && Signer::at(address).is_none() && address != STRANGERS_CONTRACT;

@@ -2,23 +2,41 @@
 
 use super::{changes, report};
 use crate::{
-    behind_proxy::NAME_THE_REVISION,
     model::{Discovery, Finding},
+    revision::with_remedy,
 };
 use bellwether_evm::code::{Programs, predecessors, upgrade_layouts};
-use bellwether_oracle::witness::{Checked, Skip};
+use bellwether_oracle::witness::{BaseRevision, Checked, Skip, Witness};
 use bellwether_source::{
     compile::{Build, ContractId},
-    project::Config,
+    project::{Config, Level, deployments::has_deployment_record},
 };
 use bellwether_world::harness::Harness;
 use std::sync::Arc;
 
 pub(super) const NOT_COMPARED: &str = "storage layout not compared";
 
-/// `NotApplicable` if the contract is new. `since` names the older build.
+/// The older build that upgrades start from.
+#[derive(Clone, Copy)]
+pub struct Base<'a> {
+    pub build: &'a Arc<Build>,
+    pub programs: &'a Arc<Programs>,
+    /// Its name in messages.
+    pub name: &'a str,
+    /// Whether the user has named it as the deployed revision.
+    pub is_deployed: bool,
+}
+
+impl Base<'_> {
+    /// Whether the settings, or the files of the current build's project, show that anything is deployed.
+    pub(super) fn shows_deployment(&self, current: &Build) -> bool {
+        self.is_deployed || current.derived("deployment record", || has_deployment_record(&current.root))
+    }
+}
+
+/// `NotApplicable` if the contract is new.
 pub(super) fn compare(
-    (build, programs, since): (&Arc<Build>, &Arc<Programs>, &str),
+    base @ Base { build, programs, name: since, .. }: Base<'_>,
     after: &Arc<Harness>,
     config: &Config,
     discovery: Discovery,
@@ -44,7 +62,12 @@ pub(super) fn compare(
     let found = changes::findings((layouts, Some(build.contract(old))), before, after, since, discovery);
     let qualify = |finding: Finding| {
         let finding = doubt.into_iter().fold(finding, report::doubtful);
-        Finding { because: format!("{} {NAME_THE_REVISION}", finding.because), ..finding }.under(config)
+        if finding.most >= Level::Information {
+            return finding.under(config);
+        }
+        let revision = BaseRevision::of(base.shows_deployment(&after.build));
+        let witness = Arc::new(Witness { base: Some(revision), ..Witness::clone(&finding.witness) });
+        Finding { because: with_remedy(&finding.because, revision), witness, ..finding }.under(config)
     };
     let found = Vec::from_iter(found.into_iter().map(qualify));
     if found.is_empty() { Checked::Held(()) } else { Checked::Violated(found) }

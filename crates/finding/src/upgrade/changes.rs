@@ -2,7 +2,7 @@
 //! new code on the old storage; without a proof it is only a warning.
 
 use super::{
-    last_upgrade, moved, old_slot,
+    harmless, last_upgrade, moved, old_slot,
     proof::{Proof, Upgrade},
     renames, report, stranded, table,
 };
@@ -14,7 +14,7 @@ use bellwether_source::{
     project::Level,
 };
 use bellwether_world::harness::Harness;
-use std::{borrow::Borrow, sync::Arc};
+use std::{borrow::Borrow, cell::LazyCell, sync::Arc};
 
 /// The maximum number of additional variables named in a finding. Heuristic.
 const MAX_OTHERS: usize = 6;
@@ -40,7 +40,7 @@ fn layouts(before: &Harness, after: &Harness) -> Option<[Layout; 2]> {
 }
 
 /// The findings of an upgrade from an old contract, with its layout and the new one. A manifest has no contract. `before` gives the
-/// old code, and is called only if the layouts conflict or hold a function.
+/// old code, and is called only if the layouts conflict or hold a function, or the upgrade may be refused.
 pub(super) fn findings<H: Borrow<Harness>>(
     (layouts, old): (Option<[Layout; 2]>, Option<&Contract>),
     before: impl FnOnce() -> Option<H>,
@@ -48,14 +48,19 @@ pub(super) fn findings<H: Borrow<Harness>>(
     since: &str,
     discovery: Discovery,
 ) -> Vec<Finding> {
+    let before = LazyCell::new(before);
+    let before = || before.as_ref().map(Borrow::borrow);
     let mut found = of_layouts(layouts, before, after, since, discovery);
-    found.extend(old.and_then(|old| last_upgrade::finding(old, after, since, discovery)));
+    if let Some(old) = old {
+        let last = last_upgrade::finding(old, after, since, discovery);
+        found.extend(last.or_else(|| last_upgrade::refused(old, before, after, since, discovery)));
+    }
     found
 }
 
-fn of_layouts<H: Borrow<Harness>>(
+fn of_layouts<'a>(
     layouts: Option<[Layout; 2]>,
-    before: impl FnOnce() -> Option<H>,
+    before: impl FnOnce() -> Option<&'a Harness>,
     after: &Arc<Harness>,
     since: &str,
     discovery: Discovery,
@@ -67,8 +72,7 @@ fn of_layouts<H: Borrow<Harness>>(
     if changes.is_empty() && pointers.is_empty() {
         return Vec::new();
     }
-    let before = before();
-    let mut upgrade = Upgrade::of(before.as_ref().map(Borrow::borrow), after);
+    let mut upgrade = Upgrade::of(before(), after);
     let changes = changes
         .into_iter()
         .filter(|change| !upgrade.as_mut().is_some_and(|upgrade| comparison.is_harmless(change, upgrade)));
@@ -131,6 +135,20 @@ struct LayoutComparison<'a> {
 
 impl LayoutComparison<'_> {
     fn finding(&self, group: &[LayoutChange], mut upgrade: Option<&mut Upgrade<'_>>) -> Finding {
+        if let [change] = group
+            && let Some((what, because)) = harmless::describe([&self.old, &self.new], change)
+        {
+            let violation = layout_change(self.place(change, &[]).unwrap_or_else(|| self.contract_name()));
+            return report::finding(
+                self.after,
+                violation,
+                Level::Information,
+                what,
+                because.to_owned(),
+                None,
+                self.discovery,
+            );
+        }
         let clashes: Vec<Clash> = group.iter().flat_map(|change| self.old.clashes(&self.new, change)).collect();
         let clashes: Vec<Clash> = clashes.into_iter().filter(is_other).collect();
         let kept: Vec<Clash> = group.iter().flat_map(|change| self.old.kept(&self.new, change)).collect();
@@ -144,8 +162,7 @@ impl LayoutComparison<'_> {
             _ => Level::Warning,
         };
         let harness = self.after;
-        let own = (harness.compiled().source, harness.build.name_span(harness.contract));
-        let violation = layout_change(claim.at.unwrap_or(own));
+        let violation = layout_change(claim.at.unwrap_or_else(|| self.contract_name()));
         let mut because = self.because(group, &claim, &clashes);
         because.extend(harmless.map(|reason| format!(" Reported as information: {reason}.")));
         let finding = report::finding(harness, violation, most, claim.what, because, claim.proof, self.discovery);
@@ -155,6 +172,10 @@ impl LayoutComparison<'_> {
         let has_own_test = finding.stored.is_some() || old_slot.is_some();
         let moved = Some(moved::among(&kept)).filter(|moved| moved.len() > 1 || !has_own_test).unwrap_or_default();
         Finding { witness: Arc::new(Witness { old_slot, moved, layouts, ..Witness::default() }), ..finding }
+    }
+
+    fn contract_name(&self) -> SourceRange {
+        (self.after.compiled().source, self.after.build.name_span(self.after.contract))
     }
 
     /// Whether running both builds shows that a retyped variable keeps its value, as an integer widened into spare

@@ -5,17 +5,20 @@ use super::{
     versions::{self, Earlier, Version},
 };
 use crate::model::{Discovery, Finding};
-use bellwether_evm::code::{Delegates, Layout, Programs, proxied, upgrade_layouts};
+use bellwether_evm::code::{Delegates, Layout, proxied, upgrade_layouts};
 use bellwether_oracle::{
-    oracle::{LAYOUT_CHANGE, LAYOUT_COLLISION, SLOT_COLLISION},
+    oracle::{LAYOUT_CHANGE, LAYOUT_COLLISION, PROXY_STATE, SLOT_COLLISION},
     witness::{Checked, Skip},
 };
 use bellwether_source::{
     compile::{Build, ContractId, Span},
-    project::Config,
+    project::{Config, Level},
 };
 use bellwether_syntax::outline;
-use bellwether_world::harness::{Harness, Key};
+use bellwether_world::{
+    harness::{Harness, Key},
+    world::has_first_initializer,
+};
 use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -51,9 +54,9 @@ impl LayoutChecks {
         Self { versions, proxied, delegates: OnceLock::new(), needs_initializing: Mutex::default() }
     }
 
-    /// Compares a contract with its predecessor in an older build, given with its programs and its name in messages.
+    /// Compares a contract with its predecessor in an older build.
     pub fn compare_with_base(
-        base: (&Arc<Build>, &Arc<Programs>, &str),
+        base: base::Base<'_>,
         harness: &Arc<Harness>,
         config: &Config,
         discovery: Discovery,
@@ -126,6 +129,23 @@ impl LayoutChecks {
         self.versions.iter().any(|version| version.contract == contract)
     }
 
+    /// The name of a contract's earlier version, if only that has an initializer. It runs nothing.
+    pub fn initializing_predecessor(build: &Build, contract: ContractId, config: &Config) -> Option<String> {
+        if !config.looks_for(PROXY_STATE)
+            || !Layout::is_upgradeable(build, contract)
+            || has_first_initializer(build, contract)
+        {
+            return None;
+        }
+        build.derived(("initializing predecessor", contract), || {
+            let versions = Self::of(build, config).versions.into_iter();
+            let mut own = versions.filter(|version| version.contract == contract);
+            let first =
+                own.find(|it| matches!(it.earlier, Earlier::Contract(old) if has_first_initializer(build, old)));
+            first.map(|version| version.name)
+        })
+    }
+
     /// The storage layout findings of one contract.
     pub fn findings(&self, harness: &Arc<Harness>, config: &Config, discovery: Discovery) -> Vec<Finding> {
         let mut found = Vec::new();
@@ -148,7 +168,12 @@ impl LayoutChecks {
             let old = (layouts, code.map(|old| &**build.contract(old)));
             let mut findings = changes::findings(old, before, harness, &version.name, discovery);
             if let Some(doubt) = version.doubt {
-                findings = findings.into_iter().take(1).map(|finding| report::doubtful(finding, doubt)).collect();
+                findings = Vec::from_iter(
+                    findings
+                        .into_iter()
+                        .min_by_key(|finding| finding.most.max(Level::Warning))
+                        .map(|worst| report::doubtful(worst, doubt)),
+                );
             }
             found.extend(findings);
         }

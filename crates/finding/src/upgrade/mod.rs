@@ -6,6 +6,7 @@ mod changes;
 mod checks;
 mod facets;
 mod getters;
+mod harmless;
 mod initializer;
 mod last_upgrade;
 mod moved;
@@ -21,6 +22,7 @@ mod table;
 mod versions;
 mod worlds;
 
+pub use base::Base;
 pub use changes::{LAST_COMMIT, upgrade_findings};
 pub use checks::LayoutChecks;
 pub(crate) use moved::{ProbeResult, SlotProbe, probes};

@@ -101,6 +101,9 @@ pub(super) fn moved(old: &Finding, harness: &Arc<Harness>) -> Finding {
 
 /// Lowers a finding to a warning, and says why.
 pub(super) fn doubtful(finding: Finding, doubt: &str) -> Finding {
+    if finding.most > Level::Warning {
+        return finding;
+    }
     let because = format!("{} Reported as a warning: {doubt}.", finding.because);
     Finding { most: finding.most.max(Level::Warning), because, ..finding }
 }

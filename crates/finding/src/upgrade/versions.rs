@@ -149,9 +149,10 @@ fn by_name(build: &Build, id: ContractId, contracts: &[ContractId]) -> Option<Ve
     let of = |id: &ContractId| numbered(&build.contract(*id).name);
     let own = of(&id);
     let previous = contracts.iter().map(of).filter(|other| other.0 == own.0 && *other < own).max()?;
-    // `Vault` beside `VaultV2` may also be the latest version.
     let old = *only(contracts.iter().filter(|other| of(other) == previous))?;
-    if previous.1.is_empty() && (own.1 < vec![2] || is_safe_upgrade(build, id, old)) {
+    // `Vault` beside `VaultV2` is the latest version if it appends variables.
+    let is_latest = || is_safe_upgrade(build, id, old) && !is_safe_upgrade(build, old, id);
+    if previous.1.is_empty() && (own.1 < vec![2] || is_latest()) {
         return None;
     }
     let doubt = "only their names pair the two versions. Confirm it with `/// @custom:oz-upgrades-from`";

@@ -1,12 +1,16 @@
 //! Chooses the worlds behind a proxy in which a contract is fuzzed, beside its inferred one.
 
-use super::{base, checks::LayoutChecks, versions::Earlier};
-use bellwether_evm::code::{Programs, predecessor};
+use super::{
+    base::{self, Base},
+    checks::LayoutChecks,
+    versions::Earlier,
+};
+use bellwether_evm::code::predecessor;
 use bellwether_oracle::{
     oracle::PROXY_STATE,
     witness::{Checked, Skip, SkipKind},
 };
-use bellwether_source::{compile::Build, project::Config};
+use bellwether_source::project::Config;
 use bellwether_world::{
     harness::{Harness, HarnessKind, ProxyWorld},
     input::InstanceId,
@@ -19,9 +23,6 @@ use std::sync::Arc;
 
 /// The label of an upgrade that was not run.
 const NOT_FUZZED: &str = "upgrade not fuzzed";
-
-/// An older build, its programs, and its name in messages.
-pub(super) type Base<'a> = (&'a Arc<Build>, &'a Arc<Programs>, &'a str);
 
 impl LayoutChecks {
     /// The harness of an inferred world's contract in one kind of world behind a proxy. `NotApplicable` if it needs none.
@@ -77,7 +78,7 @@ impl LayoutChecks {
     }
 
     /// The contract's version in an older build, if its code differs there. For a new contract, that of its predecessor.
-    fn in_base(&self, harness: &Harness, (build, programs, name): Base<'_>) -> Option<OldVersion> {
+    fn in_base(&self, harness: &Harness, base @ Base { build, programs, name, .. }: Base<'_>) -> Option<OldVersion> {
         if build.id == harness.build.id {
             return None;
         }
@@ -92,14 +93,29 @@ impl LayoutChecks {
         };
         let old = build.contract(contract);
         let differs = old.is_deployable() && old.creation.code != harness.build.contract(current).creation.code;
-        differs.then(|| OldVersion { build: build.clone(), programs: programs.clone(), contract, name, doubt })
+        let is_deployed = base.shows_deployment(&harness.build);
+        differs.then(|| OldVersion {
+            build: build.clone(),
+            programs: programs.clone(),
+            contract,
+            name,
+            doubt,
+            is_deployed,
+        })
     }
 
     fn predecessor(&self, harness: &Harness) -> Option<OldVersion> {
         self.versions.iter().filter(|version| version.contract == harness.contract).find_map(|version| {
             let Earlier::Contract(contract) = version.earlier else { return None };
             let (build, programs) = (harness.build.clone(), harness.programs.clone());
-            Some(OldVersion { build, programs, contract, name: version.name.clone(), doubt: version.doubt })
+            Some(OldVersion {
+                build,
+                programs,
+                contract,
+                name: version.name.clone(),
+                doubt: version.doubt,
+                is_deployed: true,
+            })
         })
     }
 }

@@ -55,6 +55,7 @@ impl Session {
             self.findings.defer(violation, runs + finding.sequence.len() as u64);
             return Err(Unproven::NotClaimed);
         }
+        let finding = self.triage_successor(finding, &config);
         Ok(self.triage_support(finding, &self.harness.build.products(&config)).under(&config))
     }
 

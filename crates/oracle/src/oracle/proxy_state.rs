@@ -12,9 +12,10 @@ use super::{
 };
 use crate::{
     judge::{
+        lost_variable::LostVariable,
         reinitializer::{ScriptedCall, gives_control, scripted_call},
         unset::effect,
-        upgrade::lost_result,
+        upgrade::{Excuse, Loss, Timelines, lost_result},
     },
     witness::{Cause, Grounds, Place, PlaceKind, ProxyFault, Violation},
 };
@@ -22,7 +23,7 @@ use bellwether_evm::evm::Status;
 use bellwether_source::{compile::Span, project::Level};
 use bellwether_world::{
     harness::Harness,
-    input::{CallId, CallTable, InstanceId},
+    input::{CallId, CallTable, InstanceId, Transaction},
     world::{
         is_deployer,
         proxied::{UnsetCause, UnsetVariable},
@@ -42,9 +43,22 @@ const REFUSED: Cause = Cause::Other("migration cannot run");
 #[derive(Debug)]
 pub(super) struct ProxyState;
 
-/// The violation of a call whose result an upgrade has changed. A contract has one, since one cause changes many getters.
-pub fn lost_state(harness: &Harness) -> Violation {
-    Violation { oracle: META.id, place: contract_place(harness), cause: LOST }
+/// A call whose result an upgrade has changed.
+pub struct LostState {
+    pub violation: Violation,
+    /// Whether the call changed state before, and now reverts. That is worse than a getter's other value.
+    pub blocks_users: bool,
+}
+
+impl LostState {
+    pub fn of(harness: &Harness, timelines: &mut Timelines<'_>, call: &Transaction) -> Option<Self> {
+        let loss = timelines.loss(call)?;
+        let violation = Violation { oracle: META.id, place: place_of_loss(harness, &loss, call.call), cause: LOST };
+        Some(Self {
+            violation,
+            blocks_users: !loss.actual.succeeded() && harness.calls.function(call.call).can_change_state(),
+        })
+    }
 }
 
 /// The violation of a migration that the upgraded proxy refuses.
@@ -92,7 +106,11 @@ impl Oracle for ProxyState {
         let succeeded = execution.outcome.status == Status::Success;
         let function = harness.calls.function(call);
         if call.target == InstanceId::MAIN && (!succeeded || !function.outputs.is_empty()) {
-            violations.add(contract_place(harness), LOST);
+            // Only triage can tell which of these places a loss has.
+            violations.add(function_place(harness, call), LOST);
+            for (source, span) in LostVariable::candidates(harness, reads) {
+                violations.add(Place { source, span, kind: PlaceKind::Span }, LOST);
+            }
         }
         let is_initializer = upgrade.migration.iter().chain(&upgrade.reopened).any(|planned| planned.call == call);
         if succeeded && is_initializer && !is_deployer(execution.call.sender) {
@@ -106,7 +124,7 @@ impl Oracle for ProxyState {
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
         let (fault, remedy) = match violation.cause {
             UNSET => unset(violation, trial)?,
-            LOST => lost(trial)?,
+            LOST => lost(violation, trial)?,
             REFUSED => refused(trial)?,
             _ => reopened(trial).or_else(|| open(trial))?,
         };
@@ -122,9 +140,17 @@ fn place_of(harness: &Harness, variable: &UnsetVariable) -> Place {
     if !harness.build.source(source).foreign && !matches!(variable.cause, UnsetCause::UncalledInitializer(_)) {
         return Place { source, span, kind: PlaceKind::Span };
     }
-    // The name alone is the place of lost state.
+    // The name alone is the place of a dependency's function that loses state.
     let name = contract_place(harness);
     Place { span: Span::new(harness.compiled().span.start, name.span.end), ..name }
+}
+
+/// The declaration of the lost variable, since one cause changes many getters. Otherwise the function.
+fn place_of_loss(harness: &Harness, loss: &Loss, call: CallId) -> Place {
+    match loss.variable.as_ref().and_then(|variable| variable.declaration) {
+        Some((source, span)) => Place { source, span, kind: PlaceKind::Span },
+        None => function_place(harness, call),
+    }
 }
 
 fn unset(violation: &Violation, trial: &mut Trial<'_>) -> Option<(ProxyFault, &'static str)> {
@@ -151,15 +177,22 @@ fn unset(violation: &Violation, trial: &mut Trial<'_>) -> Option<(ProxyFault, &'
     Some((ProxyFault::Unset { variable: index, effect }, remedy))
 }
 
-fn lost(trial: &mut Trial<'_>) -> Option<(ProxyFault, &'static str)> {
+fn lost(violation: &Violation, trial: &mut Trial<'_>) -> Option<(ProxyFault, &'static str)> {
     let (harness, last) = (trial.harness, trial.sequence.transactions.last()?);
-    let (loss, repair) = lost_result(harness, &mut trial.runner.executor, trial.sequence)?;
-    if let Some(function) = repair {
-        let reason = format!("a call of `{function}` restores it, which the upgrade may make");
-        trial.witness.caveats.push((Level::Information, reason));
+    let (loss, excuse) = lost_result(harness, &mut trial.runner.executor, trial.sequence)?;
+    if place_of_loss(harness, &loss, last.call) != violation.place {
+        return None;
     }
+    let reason = excuse.map(|excuse| match excuse {
+        Excuse::Repair(function) => format!("a call of `{function}` restores it, which the upgrade may make"),
+        Excuse::Assigned => "the migration assigns the variable, and only a getter shows that".to_owned(),
+        Excuse::GuessedArguments(function) => {
+            format!("the arguments of `{function}` are guessed, so add that call to `[world]`")
+        }
+    });
+    trial.witness.caveats.extend(reason.map(|reason| (Level::Information, reason)));
     let function = function_place(harness, last.call);
-    if function != contract_place(harness) {
+    if function != contract_place(harness) && function != violation.place {
         trial.witness.related.push(((function.source, function.span), "the function whose result is lost"));
     }
     let remedy = "Read the data as the old version stored it, or convert it in the upgrade.";

@@ -34,6 +34,8 @@ pub enum Assumption {
     CallersContract,
     /// The attacker's token misreports balances.
     LyingToken,
+    /// Other arguments of this function of the migration than the planned ones.
+    MigrationArguments(String),
     /// A call comes before an initializer that nothing protects.
     OpenInitializer(String),
     /// A call comes before an initializer that a deploy script leaves to a later transaction.
@@ -73,6 +75,7 @@ impl Assumption {
             | Self::GuessedDeployment
             | Self::CallersContract
             | Self::LyingToken
+            | Self::MigrationArguments(_)
             | Self::OpenInitializer(_)
             | Self::LateInitializer { .. } => Level::Information,
             Self::Uninitialized(_)
@@ -107,6 +110,9 @@ impl fmt::Display for Assumption {
             }
             Self::CallersContract => write!(f, "it needs a contract that the caller passes and that answers wrongly"),
             Self::LyingToken => write!(f, "it needs a token of the attacker that misreports its balances"),
+            Self::MigrationArguments(name) => {
+                write!(f, "it needs these arguments of `{name}`, so add your own call to `[world]`")
+            }
             Self::OpenInitializer(name) => write!(
                 f,
                 "it works only until the first `{name}`, so call that in the deploying transaction, and disable it on an implementation"

@@ -35,5 +35,5 @@ pub use flipped_steps::FlippedSteps;
 pub use layout_table::{LayoutTable, SlotRow};
 pub use model::RandomWord;
 pub use old_slot::{OldSlot, SlotUsage};
-pub use proxy_fault::{CallResult, ProxyFault, UnsetEffect};
+pub use proxy_fault::{BaseRevision, CallResult, ProxyFault, UnsetEffect};
 pub use shared_slot::{SharedSlot, SlotEffect};

@@ -9,7 +9,7 @@ use super::{
     flipped_steps::FlippedSteps,
     layout_table::LayoutTable,
     old_slot::OldSlot,
-    proxy_fault::ProxyFault,
+    proxy_fault::{BaseRevision, ProxyFault},
     shared_slot::SharedSlot,
     values::Grounds,
 };
@@ -37,6 +37,8 @@ pub struct Witness {
     pub layouts: Option<LayoutTable>,
     pub flipped: Option<FlippedSteps>,
     pub proxy_fault: Option<ProxyFault>,
+    /// For a finding that takes the base revision for the deployed one.
+    pub base: Option<BaseRevision>,
     /// The sentences that describe the proxy's fault.
     pub proof: Option<String>,
     /// For a random number that no payout depends on.
@@ -100,6 +102,7 @@ impl Default for Witness {
             moved: Vec::new(),
             layouts: None,
             proxy_fault: None,
+            base: None,
             flipped: None,
             proof: None,
             random_word: None,

@@ -24,6 +24,21 @@ pub enum ProxyFault {
     },
 }
 
+/// What is known about the base revision that a finding upgrades from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum BaseRevision {
+    /// Something is deployed, though it may be another revision.
+    Deployed,
+    /// Nothing shows a deployment.
+    Assumed,
+}
+
+impl BaseRevision {
+    pub fn of(is_deployed: bool) -> Self {
+        if is_deployed { Self::Deployed } else { Self::Assumed }
+    }
+}
+
 /// What a call does because a variable is zero.
 #[derive(Debug, Clone, PartialEq)]
 pub enum UnsetEffect {
@@ -51,5 +66,9 @@ pub struct CallResult(pub Option<Bytes>);
 impl CallResult {
     pub fn of(outcome: &Outcome) -> Self {
         Self((outcome.status == Status::Success).then(|| outcome.output.clone()))
+    }
+
+    pub fn succeeded(&self) -> bool {
+        self.0.is_some()
     }
 }

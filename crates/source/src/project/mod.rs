@@ -8,6 +8,7 @@ mod choices;
 mod config;
 pub mod crytic;
 mod denied_warnings;
+pub mod deployments;
 mod document;
 mod effective;
 mod environment;

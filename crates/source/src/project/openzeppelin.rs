@@ -2,6 +2,7 @@
 //! No link is followed out of the project, and nothing is executed.
 
 use super::{
+    environment::Environment,
     regular_file::{read_bytes, read_text},
     warning::ProjectWarning,
 };
@@ -11,6 +12,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
+/// The variable with which the plugins keep their manifests in another folder.
+const MANIFEST_FOLDER: &str = "MANIFEST_DEFAULT_DIR";
 const LOCAL_CHAINS: [&str; 5] = ["unknown-1337.", "unknown-31337.", "hardhat-", "anvil-", "dev-"];
 const SCRIPT_FOLDERS: [&str; 7] = ["script", "scripts", "deploy", "migrations", "tasks", "test", "tests"];
 const SOURCE_FOLDERS: [&str; 2] = ["src", "contracts"];
@@ -67,11 +70,25 @@ pub enum Members {
 /// The manifests of all networks but local ones.
 pub fn manifests(root: &Path) -> Vec<PathBuf> {
     let mut found = files(&root.join(".openzeppelin"), &["json"], MAX_DEPTH);
+    if let Some(Ok(folder)) = other_manifest_folder(root) {
+        found.extend(files(&folder, &["json"], MAX_DEPTH));
+        found.sort();
+        found.dedup();
+    }
     found.retain(|path| {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         !name.starts_with('.') && !LOCAL_CHAINS.iter().any(|local| name.starts_with(local))
     });
     found
+}
+
+/// The folder that `MANIFEST_DEFAULT_DIR` names. An error if that is not below the root.
+fn other_manifest_folder(root: &Path) -> Option<Result<PathBuf, ()>> {
+    let variables = Environment::read(root, Environment::of_process(), &mut Vec::new()).literal();
+    let folder = root.join(variables.get(MANIFEST_FOLDER).filter(|folder| !folder.is_empty())?);
+    let (real_root, real_folder) = (root.canonicalize().ok()?, folder.canonicalize().ok()?);
+    let below = real_folder.strip_prefix(&real_root).ok().filter(|below| !below.as_os_str().is_empty());
+    Some(below.map(|below| root.join(below)).ok_or(()))
 }
 
 /// The layouts in a manifest, in the order of deployment, or a message with the remedy.
@@ -95,10 +112,15 @@ pub fn deployed_layouts(manifest: &Path) -> Result<Vec<DeployedLayout>, String> 
 
 /// A warning for each manifest that cannot be read.
 pub(super) fn warnings(root: &Path) -> impl Iterator<Item = ProjectWarning> + use<> {
-    manifests(root).into_iter().filter_map(|file| {
+    let outside = other_manifest_folder(root).filter(Result::is_err).map(|_| {
+        let message = format!("`{MANIFEST_FOLDER}` is not a subfolder of the project, so its manifests are not read; copy them to `.openzeppelin`");
+        ProjectWarning { file: None, line: None, message }
+    });
+    let unreadable = manifests(root).into_iter().filter_map(|file| {
         let message = deployed_layouts(&file).err()?;
         Some(ProjectWarning { file: Some(file), line: None, message })
-    })
+    });
+    outside.into_iter().chain(unreadable)
 }
 
 /// The tests and scripts that mention an upgrade, with their texts.
@@ -149,7 +171,7 @@ pub fn package_files<'a>(root: &Path, imports: impl Iterator<Item = &'a str>) ->
     names.into_iter().filter_map(read).collect()
 }
 
-fn files(path: &Path, extensions: &[&str], depth: usize) -> Vec<PathBuf> {
+pub(super) fn files(path: &Path, extensions: &[&str], depth: usize) -> Vec<PathBuf> {
     match path.symlink_metadata() {
         Ok(kind) if kind.is_dir() && depth > 0 && !path.ends_with("node_modules") => {
             let entries = path.read_dir().into_iter().flatten().flatten();

@@ -4,7 +4,7 @@ use super::{Harness, Proxied, ProxyWorld};
 use crate::{
     input::{CallId, InstanceId, Sequence, SetupStep, Transaction},
     world::{
-        Plan, Plans, plan_behind_proxy,
+        Plan, Plans, has_first_initializer, plan_behind_proxy,
         proxied::{
             OldVersion, ProxyPlan, UpgradeGap, Upgraded, may_have_unset_variables, plan_upgrade, unset_variables,
         },
@@ -52,7 +52,9 @@ impl Harness {
         }
         let build = &*fresh.build;
         let own_plan = || old_plan(&old, (build, plans), config);
-        let planned = plan_upgrade(&new, (build, fresh.contract), &mut executor, &old, own_plan)?;
+        let steps = fresh.setup.steps().len();
+        let configured = Vec::from_iter((steps - fresh.configured_calls..steps).filter_map(|at| fresh.setup.call(at)));
+        let planned = plan_upgrade(&new, (build, fresh.contract), &mut executor, &old, &configured, own_plan)?;
         let upgraded = Upgraded { from: &old, new: &new, refused: &planned.refused };
         let compiled = (build, &*fresh.programs, fresh.contract);
         let unset = unset_variables(&planned.plan, compiled, &mut executor, Some(upgraded));
@@ -69,6 +71,14 @@ impl Harness {
         self.proxied()?.old.as_ref()
     }
 
+    /// Whether this is the upgrade to a version without an initializer, which only runs on its predecessor's storage.
+    pub fn is_successors_only_world(&self) -> bool {
+        let Some(Proxied { world: ProxyWorld::FromPredecessor, old: Some(old), .. }) = self.proxied() else {
+            return false;
+        };
+        !has_first_initializer(&self.build, self.contract) && has_first_initializer(&old.build, old.contract)
+    }
+
     /// The index of the first step after the deployment of an upgraded world: a call on the old version, or the upgrade.
     pub fn history_start(&self, steps: &[SetupStep]) -> Option<usize> {
         Some(self.calls.proxy_rules()?.parts(steps)?.start.len())
@@ -83,19 +93,19 @@ impl Harness {
         Some(Transaction { at: Some(self.calls.main().address), ..self.with_target(call, old)? })
     }
 
+    /// A call of the history on the current version; `None` if that lacks the function.
+    pub fn on_new_version(&self, call: &Transaction) -> Option<Transaction> {
+        if call.call.target != self.calls.proxy_rules()?.upgrade.as_ref()?.old {
+            return Some(call.clone());
+        }
+        Some(Transaction { at: None, ..self.with_target(call, InstanceId::MAIN)? })
+    }
+
     /// The calls of a sequence's history on the current version, without those of functions that it lacks.
     pub fn history_on_new_version(&self, sequence: &Sequence) -> Vec<Transaction> {
-        let rules = self.calls.proxy_rules();
-        let old = rules.and_then(|rules| rules.upgrade.as_ref()).map(|upgrade| upgrade.old);
-        let parts = rules.and_then(|rules| rules.parts(sequence.setup.steps()));
-        let translate = |step: &SetupStep| match step {
-            SetupStep::Call(call) if Some(call.call.target) == old => {
-                Some(Transaction { at: None, ..self.with_target(call, InstanceId::MAIN)? })
-            }
-            SetupStep::Call(call) => Some(call.clone()),
-            SetupStep::Deploy(_) => None,
-        };
-        parts.into_iter().flat_map(|parts| parts.history).filter_map(translate).collect()
+        let parts = self.calls.proxy_rules().and_then(|rules| rules.parts(sequence.setup.steps()));
+        let calls = parts.into_iter().flat_map(|parts| parts.history).filter_map(SetupStep::transaction);
+        calls.filter_map(|call| self.on_new_version(call)).collect()
     }
 
     /// The calls of a sequence, history included, after the setup of a new deployment.

@@ -7,10 +7,10 @@
 //! migration   the new version's reinitializers
 //! ```
 //!
-//! Only the history is fuzzed. Without an upgrade, there is only the start.
+//! Only the history and the guessed arguments of the migration are fuzzed. Without an upgrade, there is only the start.
 
 use super::{
-    ids::InstanceId,
+    ids::{CallId, InstanceId},
     sequence::Sequence,
     setup::{Setup, SetupStep},
     transaction::Transaction,
@@ -34,6 +34,8 @@ pub struct UpgradeSteps {
     pub old: InstanceId,
     pub call: Transaction,
     pub migration: Vec<Transaction>,
+    /// The functions of the migration whose arguments the project does not give.
+    pub guessed: Vec<CallId>,
     /// The calls of the old version's initializers that succeed again after the migration.
     pub reopened: Vec<Transaction>,
     /// The call of a function that is meant as the migration, and that the upgraded proxy refuses.
@@ -55,6 +57,15 @@ impl ProxyRules {
         let upgrade = self.upgrade.iter().flat_map(UpgradeSteps::calls).cloned().map(SetupStep::Call);
         let steps = self.start.iter().chain(history).cloned().chain(upgrade);
         Setup::new(steps.collect()).expect("the proxy is deployed once, and a history has only calls")
+    }
+
+    /// A setup with the planned arguments of the migration; `None` if it has them already.
+    pub fn with_planned_migration(&self, setup: &Setup) -> Option<Setup> {
+        let (made, mut planned) = (self.parts(setup.steps())?.upgrade.len(), setup.clone());
+        for (at, call) in (setup.steps().len() - made..).zip(self.upgrade.as_ref()?.calls().take(made)) {
+            *planned.call_mut(at)? = call.clone();
+        }
+        (planned != *setup).then_some(planned)
     }
 
     /// The parts of some steps; `None` if they have no upgrade.
@@ -88,6 +99,11 @@ impl ProxyRules {
         position.is_some_and(|position| self.has_steps(setup, position))
     }
 
+    /// Whether a call is one of those that initialize or upgrade the proxy.
+    pub fn is_fixed(&self, call: &Transaction) -> bool {
+        self.must_succeed(call) || self.required.iter().any(|step| step.transaction() == Some(call))
+    }
+
     /// Whether a setup has all required steps.
     pub(super) fn allows(&self, setup: &Setup) -> bool {
         self.has_steps(setup, usize::MAX)
@@ -95,7 +111,7 @@ impl ProxyRules {
 
     /// Whether the setup fails if this call does.
     pub(crate) fn must_succeed(&self, call: &Transaction) -> bool {
-        self.upgrade.iter().flat_map(UpgradeSteps::calls).any(|planned| planned == call)
+        self.upgrade.as_ref().is_some_and(|upgrade| upgrade.calls().any(|planned| upgrade.admits(planned, call)))
     }
 
     /// Moves a sequence of another build to the planned setup, and keeps its history.
@@ -120,13 +136,23 @@ impl ProxyRules {
             return false;
         }
         let Some(upgrade) = &self.upgrade else { return true };
-        let planned = upgrade.calls().take(migration_calls.saturating_add(1)).cloned().map(SetupStep::Call);
-        self.parts(setup.steps()).is_some_and(|parts| parts.upgrade.iter().cloned().eq(planned))
+        let Some(parts) = self.parts(setup.steps()) else { return false };
+        let planned = Vec::from_iter(upgrade.calls().take(migration_calls.saturating_add(1)));
+        let is_admitted = |(planned, step): (&&Transaction, &SetupStep)| matches!(step, SetupStep::Call(call) if upgrade.admits(planned, call));
+        planned.len() == parts.upgrade.len() && planned.iter().zip(parts.upgrade).all(is_admitted)
     }
 }
 
 impl UpgradeSteps {
     fn calls(&self) -> impl Iterator<Item = &Transaction> {
         std::iter::once(&self.call).chain(&self.migration)
+    }
+
+    /// Whether a call may take the place of a planned one.
+    fn admits(&self, planned: &Transaction, call: &Transaction) -> bool {
+        if !self.guessed.contains(&call.call) {
+            return planned == call;
+        }
+        *call == Transaction { arguments: call.arguments.clone(), ..planned.clone() }
     }
 }

@@ -67,6 +67,14 @@ pub enum SetupStep {
 }
 
 impl SetupStep {
+    /// `None` for a deployment.
+    pub fn transaction(&self) -> Option<&Transaction> {
+        match self {
+            Self::Call(call) => Some(call),
+            Self::Deploy(_) => None,
+        }
+    }
+
     /// The step that makes a call, which may be of a constructor.
     pub(crate) fn of_call(call: Transaction) -> Self {
         if call.call.function == FunctionId::CONSTRUCTOR {

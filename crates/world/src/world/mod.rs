@@ -58,7 +58,9 @@ pub use crytic::unknown_harness_names;
 pub use environment::{Account, World, WorldError};
 pub use implementations::are_namesakes;
 pub use inherited::inherited_definition;
-pub use initializer::{InitializerModifier, initializer_modifier, is_initializer};
+pub use initializer::{
+    InitializerModifier, has_first_initializer, initializer_modifier, is_first_initializer, is_initializer,
+};
 pub use mocks::MOCKS_SOURCE;
 pub use plan::Plan;
 pub use plan_store::EXECUTABLE;

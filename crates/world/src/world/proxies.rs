@@ -81,7 +81,9 @@ impl Draft<'_> {
         let table = self.generator.calls.clone();
         let functions = &table.main().interface.functions;
         let call = |function: &Function| CallId { target: InstanceId::MAIN, function: function.id };
-        let initializers: Vec<CallId> = functions.iter().map(call).filter(|call| self.is_initializer(*call)).collect();
+        let mut initializers: Vec<CallId> =
+            functions.iter().map(call).filter(|call| self.is_initializer(*call)).collect();
+        initializers.sort_by_key(|call| self.is_reinitializer(*call));
         for argument in &mut deployment.arguments {
             if let Value::Bytes(data) = argument {
                 *data = match attempt.checked_sub(1) {

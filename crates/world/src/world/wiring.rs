@@ -2,7 +2,11 @@
 //! instance's address in empty storage, or if it is an initializer that succeeds only once.
 
 use super::{
-    action::Action, codeless::replace_codeless, draft::Draft, environment::World, initializer::is_initializer,
+    action::Action,
+    codeless::replace_codeless,
+    draft::Draft,
+    environment::World,
+    initializer::{is_first_initializer, is_initializer},
 };
 use crate::input::{CallId, Field, Function, FunctionKind, InstanceId, Transaction, Type, Value};
 use alloy_primitives::{Address, B256, U256};
@@ -38,12 +42,13 @@ impl Draft<'_> {
     /// is left to the `configured` calls, if they call it.
     pub(super) fn wire(&mut self, mut state: Snapshot, configured: &[Transaction]) -> Wiring {
         let table = self.generator.calls.clone();
-        let candidates: Vec<(CallId, bool)> = table
+        let mut candidates: Vec<(CallId, bool)> = table
             .state_changing()
             .iter()
             .map(|call| (*call, self.is_initializer(*call)))
             .filter(|(call, initializes)| *initializes || takes_contracts(table.function(*call)))
             .collect();
+        candidates.sort_by_key(|(call, _)| self.is_reinitializer(*call));
         let (mut calls, mut done) = (Vec::new(), BTreeSet::new());
         let is_main_initializer =
             |(call, initializes): &&(CallId, bool)| *initializes && call.target == InstanceId::MAIN;
@@ -181,6 +186,12 @@ impl Draft<'_> {
         let function = self.generator.calls.function(call);
         let blueprint = &self.dependencies.blueprints[usize::from(call.target.0)];
         is_initializer(self.build, blueprint.contract(), function)
+    }
+
+    /// Such a function is called last, since it uses up the first initializer.
+    pub(super) fn is_reinitializer(&self, call: CallId) -> bool {
+        let Some(contract) = self.dependencies.blueprints[usize::from(call.target.0)].contract() else { return false };
+        self.is_initializer(call) && !is_first_initializer(self.build, contract, self.generator.calls.function(call))
     }
 }
 

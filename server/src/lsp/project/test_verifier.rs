@@ -19,13 +19,13 @@ pub(crate) struct TestVerifier {
     trusted: bool,
     /// The findings that were shrunk for a test before the campaign had shrunk them.
     shrunk: Mutex<HashMap<String, Arc<Finding>>>,
-    /// The last drafts for each finding, with what they were made from. Clients ask for actions on every cursor move.
-    drafts: Mutex<HashMap<String, Drafted>>,
+    /// The last drafts for each finding, without and with a fuzz test, and what they were made from. Clients ask for actions on every cursor move.
+    drafts: Mutex<HashMap<(String, bool), Drafted>>,
     /// The last drafts and verdict for each finding. A client without `codeAction/resolve` asks on every cursor move.
     verdicts: Mutex<HashMap<String, (Vec<GeneratedTest>, Verdict)>>,
 }
 
-type Drafted = (Sequence, TestFiles, Vec<GeneratedTest>);
+type Drafted = (Sequence, TestFiles, Result<Vec<GeneratedTest>, RegressionError>);
 type Verdict = Result<(GeneratedTest, Verified), VerifyError>;
 
 impl TestVerifier {
@@ -49,15 +49,16 @@ impl TestVerifier {
         finding: &Finding,
         project: &Project,
     ) -> Result<Vec<GeneratedTest>, RegressionError> {
-        let known = || self.drafts.lock();
-        if let Some((.., drafts)) =
-            known().get(&finding.id).filter(|(calls, own, _)| *calls == finding.sequence && own == files)
+        let key = (finding.id.clone(), files.adds_fuzz_test());
+        if let Some((calls, own, drafts)) = self.drafts.lock().get(&key)
+            && *calls == finding.sequence
+            && own == files
         {
-            return Ok(drafts.clone());
+            return drafts.clone();
         }
-        let drafts = files.drafts(finding, project)?;
-        known().insert(finding.id.clone(), (finding.sequence.clone(), files.clone(), drafts.clone()));
-        Ok(drafts)
+        let drafts = files.drafts(finding, project);
+        self.drafts.lock().insert(key, (finding.sequence.clone(), files.clone(), drafts.clone()));
+        drafts
     }
 
     /// See [`TestFiles::verified`]. Verifies one test at a time.

@@ -7,8 +7,8 @@ use super::{
     annotation_actions, behaviour_actions, debug,
     ignore::{WrittenIgnore, ignore},
     mutant_actions,
-    regression_test::{WrittenTest, checked_test, preview_test},
-    show_run, slot_actions, suggestions, world_actions,
+    regression_test::{TestKind, WrittenTest, checked_test, preview_test},
+    show_run, slot_actions, suggestions, upgrade_actions, world_actions,
 };
 use crate::lsp::{
     client::command::{COPY_FINDING, OPEN_TRACE, SHOW_TEST, WRITE_IGNORE, WRITE_TEST},
@@ -18,6 +18,7 @@ use crate::lsp::{
     view::View,
 };
 use bellwether_finding::Finding;
+use bellwether_oracle::witness::BaseRevision;
 use serde_json::{Value, json};
 use std::path::Path;
 use tower_lsp_server::ls_types::{
@@ -69,8 +70,12 @@ pub(crate) fn code_actions(
             if here || is_requested(finding) {
                 let diagnostics = shown(view, results, finding);
                 actions.extend(slot_actions::right_constant(view, finding));
+                let mut undeployed = upgrade_actions::nothing_deployed(view, results, finding);
+                actions.extend(undeployed.take_if(|_| finding.witness.base == Some(BaseRevision::Assumed)));
                 actions.extend(generate_test(view, finding, &diagnostics));
                 actions.extend(ignore_finding(view, results, finding, &diagnostics));
+                actions.extend(generate_fuzz_test(view, finding, &diagnostics));
+                actions.extend(undeployed);
                 if view.finding_commands {
                     actions.extend(own_commands(view, finding, &diagnostics));
                 }
@@ -99,10 +104,10 @@ fn wants(context: &CodeActionContext, kind: &CodeActionKind) -> bool {
 /// reason.
 fn generate_test(view: &View, finding: &Finding, diagnostics: &Option<Vec<Diagnostic>>) -> Option<CodeActionOrCommand> {
     let capabilities = view.capabilities;
-    let title = "Generate regression test".to_owned();
+    let (title, kind) = ("Generate regression test".to_owned(), TestKind::Fixed);
     // If the client supports it, the test is compiled and run after the action was chosen.
     let is_lazy = capabilities.resolve_edits || capabilities.actions_are_commands();
-    let written = if is_lazy { preview_test(view, &finding.id) } else { checked_test(view, &finding.id) };
+    let written = if is_lazy { preview_test(view, &finding.id, kind) } else { checked_test(view, &finding.id, kind) };
     let (written, disabled) = match written {
         Ok(_) if capabilities.actions_are_commands() => {
             let arguments = Some(vec![Value::String(finding.id.clone())]);
@@ -122,6 +127,27 @@ fn generate_test(view: &View, finding: &Finding, diagnostics: &Option<Vec<Diagno
         edit: written.filter(|_| !is_lazy).map(|written| written.edit),
         command,
         disabled,
+        ..CodeAction::default()
+    }))
+}
+
+/// The action that also writes a fuzz test, if the finding shows for many amounts. It needs a client that resolves edits, since each
+/// would otherwise be compiled for the list.
+fn generate_fuzz_test(
+    view: &View,
+    finding: &Finding,
+    diagnostics: &Option<Vec<Diagnostic>>,
+) -> Option<CodeActionOrCommand> {
+    if !view.capabilities.resolve_edits || view.capabilities.actions_are_commands() {
+        return None;
+    }
+    let written = preview_test(view, &finding.id, TestKind::WithFuzzTest).ok()?;
+    Some(CodeActionOrCommand::CodeAction(CodeAction {
+        title: "Generate regression test and fuzz test".to_owned(),
+        kind: Some(CodeActionKind::QUICKFIX),
+        diagnostics: diagnostics.clone(),
+        data: Some(json!({ "regressionTest": finding.id, "fuzz": true })),
+        command: view.capabilities.show_document.then(|| written.show()),
         ..CodeAction::default()
     }))
 }

@@ -19,6 +19,13 @@ use tower_lsp_server::ls_types::{CodeAction, Command, Range, ShowDocumentParams,
 const NO_URI: &str = "the test file has no URI";
 const NOT_COMPILED: &str = "the project is not compiled";
 
+/// Which tests an action writes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum TestKind {
+    Fixed,
+    WithFuzzTest,
+}
+
 /// The edit that writes a test, and the test's location.
 pub(crate) struct WrittenTest {
     pub(crate) edit: WorkspaceEdit,
@@ -88,17 +95,17 @@ pub(super) fn verified(
 }
 
 /// The edit that writes the test of finding `id` from its shrunk sequence, and its check, which is still to run.
-pub(super) fn draft_test(view: &View, id: &str) -> Result<(WrittenTest, TestCheck), String> {
+pub(super) fn draft_test(view: &View, id: &str, kind: TestKind) -> Result<(WrittenTest, TestCheck), String> {
     let (results, finding, project) = super::finding::find(view, id)?;
     let compiled = results.compiled.clone().ok_or(NOT_COMPILED)?;
     let finding = compiled.verifier.shrunk(finding, project);
-    draft(view, compiled, &finding, project)
+    draft(view, compiled, &finding, project, kind)
 }
 
 /// Like `draft_test`, but from the sequence so far. It shows quickly whether a test can be written, and where.
-pub(super) fn preview_test(view: &View, id: &str) -> Result<WrittenTest, String> {
+pub(super) fn preview_test(view: &View, id: &str, kind: TestKind) -> Result<WrittenTest, String> {
     let (results, finding, project) = super::finding::find(view, id)?;
-    Ok(draft(view, results.compiled.clone().ok_or(NOT_COMPILED)?, finding, project)?.0)
+    Ok(draft(view, results.compiled.clone().ok_or(NOT_COMPILED)?, finding, project, kind)?.0)
 }
 
 fn draft(
@@ -106,8 +113,10 @@ fn draft(
     compiled: Arc<Compiled>,
     finding: &Finding,
     project: &Project,
+    kind: TestKind,
 ) -> Result<(WrittenTest, TestCheck), String> {
     let (path, files) = files(view, finding, project)?;
+    let files = if kind == TestKind::WithFuzzTest { files.with_fuzz_test() } else { files };
     let drafts = compiled.verifier.drafts(&files, finding, project).map_err(|error| error.to_string())?;
     if drafts[0].changes.is_empty() {
         return Err(exists_already(&drafts[0].name, &path, project));
@@ -116,8 +125,8 @@ fn draft(
 }
 
 /// The edit for a test that was compiled and run, for a client that does not say when it applies an edit.
-pub(super) fn checked_test(view: &View, id: &str) -> Result<WrittenTest, String> {
-    let (test, verified) = draft_test(view, id)?.1.run().working().map_err(|error| error.to_string())?;
+pub(super) fn checked_test(view: &View, id: &str, kind: TestKind) -> Result<WrittenTest, String> {
+    let (test, verified) = draft_test(view, id, kind)?.1.run().working().map_err(|error| error.to_string())?;
     log_not_run(&test.name, &verified);
     written(view, &test)
 }
@@ -133,7 +142,8 @@ pub(crate) fn resolve(view: &View, action: CodeAction) -> Result<(CodeAction, Op
     let Some(id) = action.data.as_ref().and_then(|data| data["regressionTest"].as_str()) else {
         return Ok((action, None));
     };
-    let (written, check) = draft_test(view, id)?;
+    let is_fuzzed = action.data.as_ref().is_some_and(|data| data["fuzz"] == true);
+    let (written, check) = draft_test(view, id, if is_fuzzed { TestKind::WithFuzzTest } else { TestKind::Fixed })?;
     let command = action.command.as_ref().map(|_| written.show());
     Ok((CodeAction { command, edit: Some(written.edit), ..action }, Some(check)))
 }

@@ -101,7 +101,8 @@ fn world_entry(view: &View, project: &Project, build: &Build, contract: Contract
         .then(|| (format!("Add [world.{name}] to {CONFIG_FILE}"), vec![FileChange { path, before, after }]))
 }
 
-fn action(view: &View, title: String, changes: &[FileChange]) -> Option<CodeActionOrCommand> {
+/// A quick fix that changes files, and opens the first.
+pub(super) fn action(view: &View, title: String, changes: &[FileChange]) -> Option<CodeActionOrCommand> {
     let change = changes.first()?;
     let start = change.before.as_ref().map_or(0, String::len);
     let at = view.documents.encoding.range(&Rope::from_str(&change.after), start..start);

@@ -174,7 +174,9 @@ impl Layout {
         found
     }
 
-    fn leaves(&self, field: &Field) -> Vec<Leaf> {
+    /// The leaves of a variable.
+    #[doc(hidden)]
+    pub fn leaves(&self, field: &Field) -> Vec<Leaf> {
         let whole = Leaf {
             name: field.name.clone(),
             variable: field.renamed_from.as_ref().unwrap_or(&field.name).clone(),

@@ -166,14 +166,18 @@ impl Writer<'_> {
 
     /// The arguments of the prank for a sender.
     pub(super) fn prank(&self, sender: Address, replayed: &ReplayedStep) -> Option<String> {
-        let sender = self.address(sender);
         match replayed.reads_origin && self.may_set_origin {
-            true => Some(format!("{sender}, {sender}")),
-            false => Some(sender).filter(|it| it != THIS),
+            true => Some(format!("{0}, {0}", self.address(sender))),
+            false => self.plain_prank(sender),
         }
     }
 
-    fn callee(&self, call: &Transaction) -> Address {
+    /// The same for a call that does not read `tx.origin`.
+    pub(super) fn plain_prank(&self, sender: Address) -> Option<String> {
+        Some(self.address(sender)).filter(|it| it != THIS)
+    }
+
+    pub(super) fn callee(&self, call: &Transaction) -> Address {
         call.at.unwrap_or(self.harness.calls.instance(call.call.target).address)
     }
 

@@ -1,5 +1,5 @@
 //! Writes the steps that are no transactions: the answer of a stub becomes `vm.mockCall`, a repeated cheatcode stays one,
-//! `deployCode` becomes a deployment, and an upgrade by the proxy's admin becomes `vm.store`.
+//! `deployCode` becomes a deployment, and the proxy's admin makes the upgrade.
 
 use super::{Writer, calls::options};
 use crate::regression::{
@@ -27,10 +27,7 @@ impl Writer<'_> {
                     [self.harness.calls.main().address, Address::from_word(owner)].map(|it| self.address(it));
                 simple!("vm.store({proxy}, {slot}, bytes32(uint256(uint160({owner}))))")
             }
-            None if call.sender == PROXY_ADMIN => {
-                step.act.push(Statement::comment("The proxy's admin upgrades it."));
-                self.set_implementation(call)
-            }
+            None if call.sender == PROXY_ADMIN => self.upgrade_by_admin(call, step),
             None => return false,
             Some(CheatStep::Mark) => {
                 let test = call.arguments.last().and_then(|name| name.as_str()).unwrap_or_default();
@@ -54,13 +51,6 @@ impl Writer<'_> {
         };
         step.act.push(statement);
         true
-    }
-
-    fn set_implementation(&self, upgrade: &Transaction) -> Statement {
-        let proxy = self.address(self.harness.calls.main().address);
-        let implementation = self.address(upgrade.arguments.first().and_then(Value::as_address).unwrap_or_default());
-        let slot = "bytes32(uint256(keccak256(\"eip1967.proxy.implementation\")) - 1)";
-        simple!("vm.store({proxy}, {slot}, bytes32(uint256(uint160({implementation}))))")
     }
 
     fn bare_literals(&self, call: &Transaction) -> Option<Vec<String>> {

@@ -15,9 +15,8 @@ use crate::regression::{
 };
 use alloy_primitives::{Address, U256, hex};
 use bellwether_evm::evm::{Snapshot, TEST_ADDRESS};
-use bellwether_source::names::is_called_initializer;
 use bellwether_world::input::{
-    Deployment, EnvStep, InstanceId, Origin, Parameter, SetupStep, Transaction, Value,
+    Deployment, InstanceId, Origin, Parameter, SetupStep, Value,
     print::{amount, solidity_string},
 };
 use heck::ToUpperCamelCase;
@@ -36,12 +35,12 @@ enum Place {
 }
 
 /// The code that deploys an instance.
-struct Creation {
+pub(super) struct Creation {
     /// The contract type of `value`; `None` for `address`.
-    ty: Option<String>,
-    value: String,
+    pub(super) ty: Option<String>,
+    pub(super) value: String,
     /// The deployment in a form that may fail.
-    attempt: Form,
+    pub(super) attempt: Form,
 }
 
 impl Writer<'_> {
@@ -92,42 +91,14 @@ impl Writer<'_> {
         }
     }
 
-    /// Passes a call to the constructor of the project's proxy, if it is the initializer of this deployment. Returns whether it is.
-    pub(super) fn initialize_with(&self, deployment: &Deployment, call: &Transaction, replayed: &ReplayedStep) -> bool {
-        let (calls, id) = (&self.harness.calls, deployment.instance);
-        let Origin::Proxy(implementation) = calls.instance(id).origin else { return false };
-        let is_ours = self.harness.deployed_contract(id).is_none() && self.harness.recorded().is_none();
-        let has_own_proxy =
-            self.types.borrow().own_proxy.is_some() && !matches!(self.place(deployment), Place::Fixed(_));
-        let is_plain = (call.call.target, call.sender, call.env) == (id, deployment.sender, EnvStep::default())
-            && call.value.is_zero()
-            && call.is_plain()
-            && replayed.succeeded
-            && replayed.signatures.is_empty();
-        let needs_itself = call.names(calls.instance(id).address, calls);
-        let is_upgraded = calls.proxy_rules().is_some_and(|rules| rules.upgrade.is_some());
-        let is_initializer = is_called_initializer(&calls.function(call.call).name);
-        if !(is_ours && has_own_proxy && is_plain && is_initializer) || needs_itself {
-            return false;
-        }
-        // The implementation's variable names the function. That of an earlier version has no type.
-        let callee = self.address(calls.instance(implementation).address);
-        let typed = (!is_upgraded).then(|| self.with_types(|types, names| types.encoded(call, &callee, names)));
-        let data = typed.flatten().unwrap_or_else(|| self.untyped_data(call));
-        self.types.borrow_mut().proxy_data = Some(data);
-        true
-    }
-
     /// A deployment that has to succeed.
     pub(super) fn deploy(&mut self, deployment: &Deployment, replayed: &ReplayedStep) -> TestStep {
         let (mut step, creation) = self.begin(deployment, replayed);
         if !replayed.succeeded {
             step.prepare.push(Statement::comment("The constructor reverts with these arguments."));
         }
-        let upgrade = self.harness.calls.proxy_rules().and_then(|rules| rules.upgrade.as_ref());
-        if let Some(old) =
-            self.harness.upgraded_from().filter(|_| upgrade.is_some_and(|it| it.old == deployment.instance))
-        {
+        let is_inline = self.is_old_version(deployment.instance) && creation.value.contains("hex\"");
+        if let Some(old) = self.harness.upgraded_from().filter(|_| is_inline) {
             step.prepare.push(Statement::Comment(format!("The version of {}.", old.name)));
         }
         let variable = self.declare_instance(deployment, &creation);
@@ -167,12 +138,23 @@ impl Writer<'_> {
             }
             Place::Fixed(_) | Place::Anywhere => {}
         }
-        let typed = (!matches!(place, Place::Fixed(_))).then(|| self.typed_creation(deployment, replayed)).flatten();
+        let typed = match place {
+            Place::Fixed(_) => None,
+            _ => self.creation_for_proxy(deployment).or_else(|| self.typed_creation(deployment, replayed)),
+        };
         let creation = typed.unwrap_or_else(|| self.untyped_creation(deployment, place));
+        let rules = self.harness.calls.proxy_rules();
+        let is_upgrade_target =
+            place == Place::Anywhere && rules.is_some_and(|it| it.implementation == deployment.instance);
         step.act = self.take_statements();
         step.prank = self.prank(deployment.sender, replayed);
         // With forge's dynamic test linking, `new` does not use up a single prank.
         step.has_several_calls = true;
+        if self.is_set_up || !is_upgrade_target || replayed.reads_sender {
+            return (step, creation);
+        }
+        // Any account may deploy the new implementation.
+        step.prank = None;
         (step, creation)
     }
 
@@ -184,7 +166,8 @@ impl Writer<'_> {
 
     fn end(&mut self, deployment: &Deployment, replayed: &ReplayedStep, mut step: TestStep) -> TestStep {
         // A scope frees the stack slots of local variables.
-        if step.act.len() > 1 && self.is_set_up {
+        let has_locals = step.act.len() > 1 + usize::from(uses(&code_of(&step.act), &self.beacon));
+        if has_locals && self.is_set_up {
             step.act = vec![Statement::Block(String::new(), step.act)];
         }
         self.predict(&mut step);
@@ -196,6 +179,10 @@ impl Writer<'_> {
         self.coming.retain(|it| it.instance != id);
         step.then.extend(self.name_main(replayed));
         step
+    }
+
+    pub(super) fn has_fixed_address(&self, deployment: &Deployment) -> bool {
+        matches!(self.place(deployment), Place::Fixed(_))
     }
 
     fn place(&self, deployment: &Deployment) -> Place {
@@ -256,7 +243,9 @@ impl Writer<'_> {
                     arguments = (!values.is_empty()).then(|| format!("abi.encode({})", values.join(", ")));
                     format!("type({contract}).creationCode")
                 }
-                None => format!("hex\"{}\"", hex::encode(harness.world.creation(id))),
+                None => self
+                    .old_creation_code(id)
+                    .unwrap_or_else(|| format!("hex\"{}\"", hex::encode(harness.world.creation(id)))),
             },
         };
         let (code, wei) = (with_arguments(code, arguments.as_deref()), amount(deployment.value));

@@ -1,4 +1,4 @@
-//! Front-runs the planned setup's initializer: an attacker calls the initializer, and then each state-changing
+//! Front-runs each initializer of the planned setup: an attacker calls it, and then each state-changing
 //! function.
 
 use super::{shares::Claim, stage::Stage};
@@ -7,10 +7,9 @@ use alloy_primitives::U256;
 use bellwether_evm::evm::Executor;
 use bellwether_oracle::experiment::map_accounts;
 use bellwether_search::{corpus::State, search::KeepState};
-use bellwether_source::names::is_called_initializer;
 use bellwether_world::{
-    input::{InstanceId, Setup, SetupStep, Transaction, Value},
-    world::{is_actor, users},
+    input::{InstanceId, Setup, Transaction, Value},
+    world::{is_actor, is_initializer, users},
 };
 use std::sync::Arc;
 
@@ -26,23 +25,26 @@ impl Stage for Uninitialized {
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         self.was_tried = true;
-        take_over_uninitialized(cx, executor, budget);
+        let harness = cx.session.harness.clone();
+        if harness.has_fixed_setup() || harness.configured_calls > 0 {
+            return;
+        }
+        for (at, step) in harness.setup.steps().iter().enumerate() {
+            let own = step.transaction().filter(|call| call.call.target == InstanceId::MAIN);
+            if own.is_some_and(|call| {
+                is_initializer(&harness.build, Some(harness.contract), harness.calls.function(call.call))
+            }) {
+                front_run(cx, executor, at, budget);
+            }
+        }
     }
 }
 
-fn take_over_uninitialized(
-    cx: &mut Context,
-    executor: &mut Executor,
-    budget: &mut TransactionBudget<'_>,
-) -> Option<()> {
+/// `at` is the initializer's position in the setup.
+fn front_run(cx: &mut Context, executor: &mut Executor, at: usize, budget: &mut TransactionBudget<'_>) -> Option<()> {
     let harness = cx.session.harness.clone();
     let (table, steps) = (&harness.calls, harness.setup.steps());
-    let is_initializer = |call: &Transaction| {
-        call.call.target == InstanceId::MAIN && is_called_initializer(&table.function(call.call).name)
-    };
-    let at = steps.iter().position(|step| matches!(step, SetupStep::Call(call) if is_initializer(call)))?;
-    let mut initialize =
-        harness.setup.call(at).filter(|_| !harness.has_fixed_setup() && harness.configured_calls == 0)?.clone();
+    let mut initialize = harness.setup.call(at)?.clone();
     let attacker = users().find(|user| !initialize.names(*user, table))?;
     map_accounts(table, &mut initialize, &|it| if is_actor(it) { attacker } else { it });
     // A threshold of one lets the attacker act alone.

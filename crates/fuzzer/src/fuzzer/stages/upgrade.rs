@@ -11,7 +11,7 @@ use alloy_primitives::U256;
 use bellwether_evm::evm::Executor;
 use bellwether_oracle::{
     experiment::map_accounts,
-    oracle::{Timelines, Violation, lost_state, open_reinitializer, refused_migration},
+    oracle::{LostState, Timelines, Violation, open_reinitializer, refused_migration},
 };
 use bellwether_search::{corpus::State, search::KeepState};
 use bellwether_world::{
@@ -19,13 +19,18 @@ use bellwether_world::{
     input::{CallId, FunctionKind, InstanceId, Sequence, Setup, SetupStep, Transaction, Value},
     world::{is_actor, proxied::UPGRADE_FUNCTIONS, users},
 };
-use rand::{RngExt, seq::IndexedRandom};
+use rand::{
+    RngExt,
+    seq::{IndexedRandom, SliceRandom},
+};
 use std::sync::Arc;
 
 /// The most calls on the old version. Heuristic.
 const MAX_HISTORY: usize = 16;
 /// One in this many histories ends with a call of a function that only the old version has. Heuristic.
 const REMOVED_INTERVAL: u32 = 4;
+/// The variations of a migration's arguments that are tried after each upgrade. Heuristic.
+const MIGRATIONS: usize = 4;
 /// The known calls that are tried after each upgrade. Heuristic.
 const FOLLOWING_CALLS: usize = 8;
 
@@ -117,7 +122,7 @@ fn upgrade_later(cx: &mut Context, executor: &mut Executor, budget: &mut Transac
     let snapshot = cx.set_up(executor, &setup).1?;
     compare(cx, executor, &setup, &later, budget);
     cx.know_created(&snapshot);
-    let mut state = Arc::new(State::root_beside(&cx.roots[0], snapshot, setup, &cx.session.meter));
+    let state = Arc::new(State::root_beside(&cx.roots[0], snapshot, setup.clone(), &cx.session.meter));
     // The first root is the planned one.
     match cx.roots.len() < cx.tuning.roots.max(2) {
         true => cx.roots.push(state.clone()),
@@ -127,13 +132,48 @@ fn upgrade_later(cx: &mut Context, executor: &mut Executor, budget: &mut Transac
         }
     }
     let following = Vec::from_iter((0..FOLLOWING_CALLS).filter_map(|_| cx.state_changing()));
-    for call in later.into_iter().chain(following) {
+    make_calls(cx, executor, state, later.into_iter().chain(following), budget);
+    for _ in 0..MIGRATIONS {
+        vary_migration(cx, executor, setup.clone(), budget);
+    }
+    Some(())
+}
+
+/// Draws one of the guessed arguments of the migration anew, and makes some calls after it.
+fn vary_migration(
+    cx: &mut Context,
+    executor: &mut Executor,
+    mut setup: Setup,
+    budget: &mut TransactionBudget<'_>,
+) -> Option<()> {
+    let harness = cx.session.harness.clone();
+    let function = *harness.calls.proxy_rules()?.upgrade.as_ref()?.guessed.choose(&mut cx.rng)?;
+    let position = setup.steps().iter().rposition(|step| step.call_id() == function).filter(|_| !budget.is_over())?;
+    let mut drawn = cx.generator.transaction(&mut cx.rng, function).arguments;
+    let argument = cx.rng.random_range(0..drawn.len());
+    setup.call_mut(position)?.arguments[argument] = drawn.swap_remove(argument);
+
+    spend(cx, budget, 1);
+    let snapshot = cx.set_up(executor, &setup).1?;
+    let state = Arc::new(State::root_beside(&cx.roots[0], snapshot, setup, &cx.session.meter));
+    let calls = Vec::from_iter((0..FOLLOWING_CALLS).filter_map(|_| cx.generator.any_transaction(&mut cx.rng)));
+    make_calls(cx, executor, state, calls.into_iter(), budget);
+    Some(())
+}
+
+fn make_calls(
+    cx: &mut Context,
+    executor: &mut Executor,
+    mut state: Arc<State>,
+    calls: impl Iterator<Item = Transaction>,
+    budget: &mut TransactionBudget<'_>,
+) {
+    for call in calls {
         if budget.is_over() {
             break;
         }
         state = cx.execute(executor, &state, call, KeepState::Yes, budget).next.unwrap_or(state);
     }
-    Some(())
 }
 
 /// Now and then, a call of a function that the new version no longer has.
@@ -149,7 +189,8 @@ fn removed_call(cx: &mut Context) -> Option<Transaction> {
     Some(Transaction { at: Some(harness.calls.main().address), gas_limit: None, callback: None, ..call })
 }
 
-/// Looks for a result that the upgrade in a setup has changed: of a getter after it, of one of `calls`, or of a getter after those.
+/// Looks for results that the upgrade in a setup has changed: of a getter after it, of one of `calls`, or of a getter after those.
+/// Each lost variable is shown by its worst result.
 fn compare(
     cx: &mut Context,
     executor: &mut Executor,
@@ -157,24 +198,30 @@ fn compare(
     calls: &[Transaction],
     budget: &mut TransactionBudget<'_>,
 ) {
-    let (harness, violation) = (cx.session.harness.clone(), lost_state(&cx.session.harness));
-    if cx.session.findings.get(&violation).is_some_and(|known| !known.is_provisional()) {
-        return;
-    }
+    let harness = cx.session.harness.clone();
     let Some(mut timelines) = Timelines::after(&harness, executor, setup) else { return };
-    let (getters, mut lost) = (timelines.getters(calls), Vec::new());
-    for made in 0..=calls.len() {
-        let asked = getters.iter().filter(|_| made == 0 || made == calls.len());
-        for call in asked.chain(calls.get(made)).filter(|call| timelines.loses(call)) {
-            lost.push([&calls[..made], std::slice::from_ref(call)].concat());
+    let getters = timelines.getters(calls);
+    let (mut made, mut losses) = (Vec::new(), Vec::new());
+    for position in 0..=calls.len() {
+        let asked = if position == 0 || position == calls.len() { &getters[..] } else { &[] };
+        for call in asked.iter().chain(calls.get(position)) {
+            let loss = LostState::of(&harness, &mut timelines, call);
+            losses.extend(loss.map(|loss| (loss, [&made[..], std::slice::from_ref(call)].concat())));
         }
-        if let Some(call) = calls.get(made) {
-            timelines.advance(call);
+        if let Some(call) = calls.get(position).filter(|call| timelines.advance(call)) {
+            made.push(call.clone());
         }
     }
     spend(cx, budget, timelines.runs);
-    if let Some(transactions) = lost.choose(&mut cx.rng).cloned() {
-        confirm(cx, &Sequence { setup: setup.clone(), transactions }, violation);
+
+    losses.shuffle(&mut cx.rng);
+    losses.sort_by_key(|(loss, _)| (loss.violation, !loss.blocks_users));
+    losses.dedup_by_key(|(loss, _)| loss.violation);
+    for (loss, transactions) in losses {
+        let known = cx.session.findings.get(&loss.violation);
+        if known.is_none_or(|known| known.is_provisional() || loss.blocks_users && !known.blocks_users()) {
+            confirm(cx, &Sequence { setup: setup.clone(), transactions }, loss.violation);
+        }
     }
 }
 

@@ -1,9 +1,10 @@
-//! A world behind a proxy reports only what needs its proxy or its upgrade.
+//! A world behind a proxy reports only what needs its proxy or its upgrade. A successor without an initializer is the exception: its
+//! upgraded proxy reports everything, and its new deployment only information.
 
 use crate::session::model::Session;
-use bellwether_finding::{Finding, describe};
+use bellwether_finding::{Finding, LayoutChecks, describe};
 use bellwether_oracle::oracle::{self, OracleSet, traits};
-use bellwether_source::project::Level;
+use bellwether_source::project::{Config, Level};
 use std::sync::{Arc, Weak};
 
 impl Session {
@@ -11,7 +12,7 @@ impl Session {
     pub(super) fn leaves_to_new_deployment(&self, finding: &Finding) -> bool {
         let violation = finding.violation;
         let Some((fresh, sequence)) = self.harness.on_new_deployment(&finding.sequence) else { return false };
-        if traits(violation.oracle).needs_proxy {
+        if traits(violation.oracle).needs_proxy || self.harness.is_successors_only_world() {
             return false;
         }
         let relatives = self.relatives.lock().values().flatten().filter_map(Weak::upgrade).collect::<Vec<Arc<Self>>>();
@@ -29,5 +30,17 @@ impl Session {
             inferred.adopt(&control);
         }
         true
+    }
+
+    /// Lowers a finding in a new deployment of a contract that only runs on its predecessor's storage.
+    pub(super) fn triage_successor(&self, finding: Finding, config: &Config) -> Finding {
+        let harness = &self.harness;
+        if harness.proxied().is_some() || harness.has_fixed_setup() || finding.most >= Level::Information {
+            return finding;
+        }
+        match LayoutChecks::initializing_predecessor(&harness.build, harness.contract, config) {
+            Some(predecessor) => finding.of_bare_successor(&predecessor),
+            None => finding,
+        }
     }
 }

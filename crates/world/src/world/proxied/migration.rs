@@ -28,12 +28,13 @@ pub(crate) struct UpgradePlan {
     pub(crate) refused: BTreeSet<FunctionId>,
 }
 
-/// Plans the upgrade from `version`. `own_plan` gives that version's plan, if it is needed.
+/// Plans the upgrade from `version`. `configured` are the calls of `[world]`. `own_plan` gives that version's plan, if it is needed.
 pub(crate) fn plan_upgrade(
     new: &ProxyPlan,
     (build, contract): (&Build, ContractId),
     executor: &mut Executor,
     version: &OldVersion,
+    configured: &[&Transaction],
     own_plan: impl FnOnce() -> Option<ProxyPlan>,
 ) -> Result<UpgradePlan, UpgradeGap> {
     let mut proxy = OldProxy::of(new, (build, executor), version, own_plan)?;
@@ -46,10 +47,19 @@ pub(crate) fn plan_upgrade(
     let (call, state) = replace_implementation(&proxy, executor, &before).ok_or(UpgradeGap::NewVersion)?;
     check_dependencies(&proxy, executor, [&before, &state])?;
 
-    let upgrade = UpgradeSteps { old: proxy.old, call, migration: Vec::new(), reopened: Vec::new(), refused: None };
+    let upgrade = UpgradeSteps {
+        old: proxy.old,
+        call,
+        migration: Vec::new(),
+        guessed: Vec::new(),
+        reopened: Vec::new(),
+        refused: None,
+    };
     let mut search = MigrationSearch { proxy: &proxy, build, contract, executor, state, upgrade };
     let refused = search.run(&before)?;
-    let upgrade = search.upgrade;
+    let mut upgrade = search.upgrade;
+    let guessed = upgrade.migration.iter().filter(|call| !call.arguments.is_empty() && !configured.contains(call));
+    upgrade.guessed = guessed.map(|call| call.call).collect();
 
     let OldProxy { mut plan, old, steps, .. } = proxy;
     let is_required = |step: &&SetupStep| match step {

@@ -32,6 +32,8 @@ pub struct OldVersion {
     pub name: String,
     /// Why the upgrade may never happen.
     pub doubt: Option<&'static str>,
+    /// Whether the settings or the project's files show that anything is deployed.
+    pub is_deployed: bool,
 }
 
 /// Why an upgrade cannot be run.

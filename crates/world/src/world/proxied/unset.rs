@@ -12,7 +12,7 @@ use crate::{
     world::{
         action::Action,
         environment::World,
-        initializer::{InitializerModifier, initializer_modifier, is_initializer},
+        initializer::{is_first_initializer, is_initializer},
     },
 };
 use alloy_primitives::{Address, U256, U512};
@@ -365,10 +365,11 @@ impl<'a> Analysis<'a> {
             let is_refused = |it: &&Function| self.upgraded.as_ref().is_some_and(|up| up.refused.contains(&it.id));
             let list = match write.writer {
                 Writer::Entry(_) if initializers.is_empty() => &mut writes.others,
+                // An initializer that runs may leave the variable at zero on purpose.
+                Writer::Entry(_) if !initializers.iter().all(is_refused) => &mut writes.possible,
                 _ if write.clears() => continue,
                 Writer::UncalledInitializer(_) => &mut writes.uncalled,
-                Writer::Entry(_) if initializers.iter().all(is_refused) => &mut writes.refused,
-                Writer::Entry(_) => &mut writes.possible,
+                Writer::Entry(_) => &mut writes.refused,
             };
             list.push(write);
         }
@@ -418,12 +419,8 @@ impl<'a> Analysis<'a> {
         if allows("missing-initializer-call") || allows("missing-initializer") {
             return false;
         }
-        let is_first_initializer = |function: &Function| {
-            is_initializer(self.build, Some(self.contract), function)
-                && initializer_modifier(self.build, self.contract, function) != Some(InitializerModifier::Reinitializer)
-        };
         let mut called = self.plan.proxy_calls().map(|call| self.plan.calls.function(call.call));
-        self.upgraded.is_some() || called.any(is_first_initializer)
+        self.upgraded.is_some() || called.any(|function| is_first_initializer(self.build, self.contract, function))
     }
 
     /// Whether a write lets the project set what the `refused` writes would have: it is a setter of a value that the initializer
