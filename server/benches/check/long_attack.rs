@@ -30,8 +30,13 @@ impl<'a> LongAttack<'a> {
         Ok(())
     }
 
-    /// A message about a dropped update names no rule, so it has to be reported again.
+    /// The longer search may report the edit for a stronger rule, so the learned rules decide.
     fn has_kept(&self, message: &str) -> bool {
+        if let Some((function, rest)) = message.split_once(" no longer updates ") {
+            let variable = rest.split_once(", as it did").map_or(rest, |(variable, _)| variable);
+            let (start, end) = (format!("{function} keeps "), format!("without updating {variable}"));
+            return self.output.split([';', '\n']).any(|rule| rule.contains(&start) && rule.ends_with(&end));
+        }
         let rule = message.split_once(" breaks ").and_then(|(_, rest)| rest.rsplit_once(", which held at "));
         self.output.contains(rule.map_or(message, |(rule, _)| rule))
     }
