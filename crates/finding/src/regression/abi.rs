@@ -6,7 +6,7 @@ use super::{
     print::wrap::{grouped, wrapped},
 };
 use alloy_json_abi::{Event, EventParam};
-use alloy_primitives::hex;
+use alloy_primitives::{U256, hex};
 use bellwether_world::input::{
     Function, FunctionKind, Instance, Parameter, Type, Value,
     encode::encode,
@@ -16,6 +16,12 @@ use std::collections::BTreeMap;
 
 /// The most arguments, fields or array elements in one expression. More can be "stack too deep" without the optimizer.
 const MAX_VALUES: usize = 8;
+
+/// The most digits of a number that is written in groups of three.
+const MAX_GROUPED_DIGITS: usize = 12;
+/// The most characters of a round number, and the greatest distance from one that is written as a sum.
+const MAX_ROUND_LENGTH: usize = 7;
+const MAX_OFFSET: u64 = 100;
 
 const GETTERS: &str = "Getters";
 
@@ -128,7 +134,7 @@ impl Abi {
     ) -> Vec<String> {
         let argument = |(value, ty): (&Value, &Type)| match (value, self.literal(value, ty, names)) {
             (_, literal) if literal.starts_with("type(") => literal,
-            (Value::Uint(number, _), _) => integer(&number.to_string()),
+            (Value::Uint(number, _), _) => integer_argument(*number),
             (Value::Int(number, _), _) => number.to_string(),
             (_, literal) => literal,
         };
@@ -232,10 +238,14 @@ fn word(text: &str) -> String {
 
 /// An expression without the conversion of a lone unsigned literal, for places that need no type.
 pub(super) fn bare(code: &str) -> String {
-    let digits = code.strip_prefix("uint").and_then(|it| it.split_once('(')?.1.strip_suffix(')'));
-    digits
-        .filter(|digit| !digit.is_empty() && digit.bytes().all(|byte| byte.is_ascii_digit()))
-        .map_or_else(|| code.to_owned(), integer)
+    let inner = code.strip_prefix("uint").and_then(|it| it.split_once('(')?.1.strip_suffix(')'));
+    match inner.filter(|inner| inner.starts_with(|first: char| first.is_ascii_digit())) {
+        Some(digits) if digits.bytes().all(|byte| byte.is_ascii_digit()) => integer(digits),
+        Some(literal) if literal.bytes().all(|byte| byte.is_ascii_digit() || b"_e".contains(&byte)) => {
+            literal.to_owned()
+        }
+        _ => code.to_owned(),
+    }
 }
 
 /// An exact integer literal: `1500`, `86_400`, `15e17`.
@@ -243,13 +253,61 @@ pub(super) fn integer(digits: &str) -> String {
     let front = digits.trim_end_matches('0');
     match digits.len() - front.len() {
         zeros @ 6.. if !front.is_empty() => format!("{front}e{zeros}"),
-        _ if (5..=12).contains(&digits.len()) => grouped(digits),
+        _ if (5..=MAX_GROUPED_DIGITS).contains(&digits.len()) => grouped(digits),
         _ => digits.to_owned(),
+    }
+}
+
+/// An exact number as an argument, as people write one near a round value: `1e18 + 1`, `type(uint128).max`, `2 ** 96`.
+pub(super) fn integer_argument(number: U256) -> String {
+    let digits = number.to_string();
+    if digits.len() <= MAX_GROUPED_DIGITS {
+        return integer(&digits);
+    }
+    for offset in (0..=MAX_OFFSET).map(U256::from) {
+        for (round, sign) in [(number.checked_sub(offset), '+'), (number.checked_add(offset), '-')] {
+            match round.and_then(round_number) {
+                Some(round) if offset.is_zero() => return round,
+                Some(round) => return format!("{round} {sign} {offset}"),
+                None => {}
+            }
+        }
+    }
+    integer(&digits)
+}
+
+/// A short spelling of a number that has one.
+fn round_number(number: U256) -> Option<String> {
+    let (bits, decimal) = (number.bit_len(), integer(&number.to_string()));
+    match number.count_ones() {
+        _ if decimal.len() <= MAX_ROUND_LENGTH => Some(decimal),
+        1 => Some(format!("2 ** {}", bits - 1)),
+        ones if ones == bits && bits.is_multiple_of(8) => Some(format!("type(uint{bits}).max")),
+        _ => None,
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use super::*;
+
+    #[test]
+    fn an_argument_near_a_round_value_says_so() {
+        let cases = [
+            (10_000_000_000_000_001_u128, "1e16 + 1"),
+            (999_999_999_999_999_999, "1e18 - 1"),
+            (u64::MAX.into(), "type(uint64).max"),
+            (u128::from(u64::MAX) - 2, "type(uint64).max - 2"),
+            (1 << 96, "2 ** 96"),
+            ((1 << 96) + 1, "2 ** 96 + 1"),
+            (1_000_001, "1_000_001"),
+            (1_234_567_890_123_456_789, "1234567890123456789"),
+        ];
+        for (number, expected) in cases {
+            assert_eq!(integer_argument(U256::from(number)), expected);
+        }
+    }
+
     proptest::proptest! {
         #[test]
         fn integer_literals_are_exact(front in 0..10_000_000_u128, zeros in 0..25_u32) {

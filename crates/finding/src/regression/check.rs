@@ -2,6 +2,7 @@
 
 mod annotation;
 mod comparison;
+mod condition;
 mod effect;
 mod event;
 mod moved;

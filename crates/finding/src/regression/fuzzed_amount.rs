@@ -1,7 +1,7 @@
 //! A [`FuzzedAmount`] is the parameter of a fuzz test. The test is written with a marker as its amount, which is then replaced.
 
 use super::{
-    abi::integer,
+    abi::integer_argument,
     model::{Statement, simple},
 };
 use alloy_primitives::U256;
@@ -27,7 +27,7 @@ impl FuzzedAmount {
 
     /// The body of the fuzz test, given the one with the marker.
     pub(super) fn body(&self, name: &str, statements: &[Statement]) -> Vec<Statement> {
-        let bounded = format!("bound({name}, {}, {})", literal(self.lowest), literal(self.highest));
+        let bounded = format!("bound({name}, {}, {})", integer_argument(self.lowest), integer_argument(self.highest));
         let first = match self.bits {
             256 => simple!("{name} = {bounded}"),
             bits => simple!("{name} = uint{bits}({bounded})"),
@@ -57,14 +57,6 @@ pub(super) fn each_amount(call: &mut Transaction, visit: &mut dyn FnMut(&mut U25
     if let Some(CallbackAction::Call(callback)) = call.callback.as_mut().map(|callback| &mut callback.action) {
         each_amount(callback, visit);
     }
-}
-
-fn literal(number: U256) -> String {
-    let bits = number.bit_len();
-    if bits >= MIN_BITS && bits.is_multiple_of(8) && number.count_ones() == bits {
-        return format!("type(uint{bits}).max");
-    }
-    integer(&number.to_string())
 }
 
 #[cfg(test)]

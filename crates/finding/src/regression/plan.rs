@@ -2,8 +2,10 @@
 
 mod fuzz;
 mod upgrade;
+mod wording;
 
 pub(super) use upgrade::UPGRADE_HELPER;
+pub(super) use wording::failure_message;
 
 use super::{
     amounts::with_ordinary_amounts,
@@ -28,7 +30,7 @@ use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{SlotAccess, Status};
 use bellwether_oracle::{
     experiment::{Change, CheckFailure, Effect, Law, Term},
-    oracle::{Cause, Grounds, TOKENS_TAKEN, is_attack, is_stated, traits},
+    oracle::{Cause, Grounds, is_attack, is_stated},
     witness::ProxyFault,
 };
 use bellwether_source::project::Project;
@@ -37,12 +39,12 @@ use bellwether_world::{
     input::{Sequence, SetupStep},
     world::users,
 };
-use heck::ToUpperCamelCase;
 use std::{
     cell::RefCell,
     collections::{BTreeMap, BTreeSet},
     ops::Range,
 };
+use wording::{name, rule_line};
 
 /// The message with which a test that pins a behaviour fails.
 pub(super) const PIN_MESSAGE: &str = "the pinned behaviour changed";
@@ -115,8 +117,8 @@ impl<'a> Plan<'a> {
         let is_transient = matches!(&finding.witness.values, Grounds::Overwrites(it) if it.write.is_transient);
         let config = (is_transient && law == Law::never(Effect::Collision))
             .then(|| "forge-config: default.isolate = false".to_owned());
-        let titles =
-            (name(finding, (harness, &sequence), &law), std::iter::once(title).chain(fork).chain(config).collect());
+        let comment = std::iter::once(title).chain(rule_line(finding)).chain(fork).chain(config).collect();
+        let titles = (name(finding, (harness, &sequence), &law), comment);
         Ok(Self::of(&sequence, replay, (Purpose::Finding(finding), vec![law]), titles))
     }
 
@@ -295,12 +297,15 @@ impl<'a> Plan<'a> {
             (parameter, test) = (fuzzed.parameter(&name), fuzzed.body(&name, &test));
         }
         let (finding, message) = match self.purpose {
-            Purpose::Finding(finding) => (Some(finding.id.clone()), &*finding.what),
-            Purpose::Pin(_) => (None, PIN_MESSAGE),
+            Purpose::Finding(finding) => (Some(finding.id.clone()), failure_message(finding)),
+            Purpose::Pin(_) => (None, PIN_MESSAGE.to_owned()),
         };
         let test = Some((self.name.as_str(), &self.comment[..], test));
         Ok((
-            Draft { finding, ..frame.draft(&writer, &self.script, Functions { set_up, test, parameter, message }) },
+            Draft {
+                finding,
+                ..frame.draft(&writer, &self.script, Functions { set_up, test, parameter, message: &message })
+            },
             code,
         ))
     }
@@ -500,39 +505,4 @@ pub(super) fn calls(finding: &Finding) -> (&Harness, Sequence) {
         (_, Some(it)) => (&finding.harness, it.sequence.clone()),
         _ => (&finding.harness, inheriting::sequence(finding)),
     }
-}
-
-/// `test_`, the function of the last call, and what it is expected to do.
-fn name(finding: &Finding, (harness, sequence): (&Harness, &Sequence), law: &Law) -> String {
-    let function = sequence.last_call().map_or("constructor", |call| &harness.calls.function(call.call).name);
-    let expectation = expectation(finding, law);
-    let function = function
-        .strip_prefix("test")
-        .or_else(|| function.strip_prefix("exposed"))
-        .map_or(function, |it| it.trim_start_matches('_'));
-    format!("test_{function}_{expectation}")
-}
-
-fn expectation(finding: &Finding, law: &Law) -> String {
-    let (oracle, traits) = (finding.violation.oracle, traits(finding.violation.oracle));
-    let has_own_rule = traits.user_check.is_some() || traits.checks_conformance || traits.only_reverts;
-    if let Some(expectation) = traits.expectation.filter(|_| has_own_rule) {
-        return expectation.to_owned();
-    }
-    match &finding.witness.proxy_fault {
-        Some(ProxyFault::Lost { actual, .. }) if actual.succeeded() => return "isUnchangedByUpgrade".to_owned(),
-        Some(ProxyFault::Lost { .. } | ProxyFault::RefusedMigration) => return "worksAfterUpgrade".to_owned(),
-        _ => {}
-    }
-    let is_judged = finding.witness.law.is_some();
-    let observed = match law.effect() {
-        Some((Effect::Success, false)) if is_judged && is_attack(oracle) => Some("revertsForAttacker"),
-        Some((Effect::Success, false)) => Some("reverts"),
-        Some((Effect::Success, true)) if is_judged => Some("succeeds"),
-        Some((Effect::FailedCheck(_), _)) => Some("doesNotPanic"),
-        _ if compares_blocks(law) => Some("ignoresBlock"),
-        _ if finding.violation.cause == Cause::Other(TOKENS_TAKEN) => Some("noTokenTheft"),
-        _ => traits.expectation,
-    };
-    observed.map_or_else(|| format!("no{}", oracle.to_upper_camel_case()), str::to_owned)
 }

@@ -2,7 +2,7 @@
 //! Structs and arrays become local variables, of which only the parts that are not zero are assigned.
 
 use super::{
-    abi::{integer, is_identifier},
+    abi::{integer_argument, is_identifier},
     artifacts::compiles_with,
     library::{PROXY, STUB},
     old_version::OldVersionFile,
@@ -571,7 +571,7 @@ impl<'a> SourceTypes<'a> {
             (Value::Bytes(bytes), _) if bytes.is_empty() => "\"\"".to_owned(),
             (Value::Bytes(bytes), literal) => self.nested_call(bytes, names).unwrap_or(literal),
             (_, literal) if literal.starts_with("type(") => literal,
-            (Value::Uint(number, _), _) => integer(&number.to_string()),
+            (Value::Uint(number, _), _) => integer_argument(*number),
             (Value::Int(number, _), _) => number.to_string(),
             (Value::FixedBytes(word, length), _) if word.is_zero() => format!("bytes{length}(0)"),
             (_, literal) => literal,

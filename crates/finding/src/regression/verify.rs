@@ -5,7 +5,7 @@ use super::{
     check::MOVED_MESSAGE,
     draft::OLDEST,
     inheriting,
-    plan::{PIN_MESSAGE, calls},
+    plan::{PIN_MESSAGE, calls, failure_message},
     replay::Replayed,
 };
 use crate::{model::Finding, story::ending};
@@ -264,7 +264,9 @@ fn is_the_finding(finding: &Finding, outcome: &Outcome, failed_call: Option<[u8;
         (expected.status == Status::Success) == (outcome.status == Status::Success)
             && reason(&expected.output, is_test) == reason(&outcome.output, is_test)
     };
-    [&*finding.what, UNEXPECTED_SUCCESS, MOVED_MESSAGE].iter().any(|message| has_message(outcome, message))
+    [&*finding.what, &failure_message(finding), UNEXPECTED_SUCCESS, MOVED_MESSAGE]
+        .iter()
+        .any(|message| has_message(outcome, message))
         || Replayed::of(&finding.harness, None, &inheriting::sequence(finding)).is_some_and(ends_alike)
 }
 

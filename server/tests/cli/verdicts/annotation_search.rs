@@ -80,7 +80,7 @@ fn check_regression_tests(project: &Project) {
     let run = || forge::forge_test(&project.root(), &[newest_compiler().0.split('+').next().unwrap()], &[]);
     let red = run();
     assert_eq!(
-        red.failed.iter().filter(|(_, why)| why.contains("can be broken")).count(),
+        red.failed.iter().filter(|(_, why)| why.contains("expected ")).count(),
         COUNTERS.len(),
         "{}",
         red.output

@@ -1,7 +1,10 @@
 //! Translates an annotation's failing clause into test assertions. The test reads state through getters or raw storage.
 //! Values that a fix cannot change are taken from the finding as constants.
 
-use super::values::{Expr, load, result_class, type_name};
+use super::{
+    condition::{is_constant, negated, without_subtraction},
+    values::{Expr, load, result_class, type_name},
+};
 use crate::{
     annotation::failed_clause,
     model::Finding,
@@ -108,8 +111,11 @@ pub(super) fn check(
         clauses.lines[1].push(simple!("if ({is_kept}) return"));
     }
     for guard in &guards {
-        let guard = clauses.term(guard)?.code;
-        clauses.lines[1].push(simple!("if (!({guard})) return"));
+        let is_false = clauses.term(&negated(guard))?.code;
+        // A condition on the call's own arguments is true, as it was in the finding.
+        if !is_constant(&is_false) {
+            clauses.lines[1].push(simple!("if ({is_false}) return"));
+        }
     }
     let claim = clauses.claim(&clause)?;
     clauses.lines[1].push(Statement::Assert(claim));
@@ -564,30 +570,6 @@ impl<'a> Clauses<'a, '_> {
             Expression::Member(..) | Expression::Index(_) => self.root_variable(expression.parts()[0]),
             _ => None,
         })
-    }
-}
-
-/// Moves the subtracted terms of a comparison to its other side, since a negative difference would revert in a test.
-fn without_subtraction(expression: &Expression) -> Expression {
-    fn sort(term: &Expression, side: usize, sides: &mut [Vec<Expression>; 2]) {
-        match term {
-            Expression::Binary(operator @ ("+" | "-"), parts) if term.any(&|it| it.name().is_some()) => {
-                sort(&parts[0], side, sides);
-                sort(&parts[1], side ^ usize::from(*operator == "-"), sides);
-            }
-            _ => sides[side].push(term.clone()),
-        }
-    }
-    let Some((operator, written)) = expression.comparison() else { return expression.clone() };
-    // Adding to the highest value of a type would overflow instead.
-    if expression.mentions("type") {
-        return expression.clone();
-    }
-    let mut sides = Default::default();
-    written.iter().enumerate().for_each(|(side, it)| sort(it, side, &mut sides));
-    match sides.map(|terms| terms.into_iter().reduce(|sum, term| Expression::Binary("+", [sum, term].into()))) {
-        [Some(left), Some(right)] => Expression::Binary(operator, [left, right].into()),
-        _ => expression.clone(),
     }
 }
 

@@ -56,7 +56,7 @@ impl Writer<'_> {
     pub(super) fn literal(&self, class: Class, word: U256) -> Expr {
         let code = match class {
             Class::Unsigned if word == U256::MAX => "type(uint256).max".to_owned(),
-            Class::Unsigned => format!("uint256({word})"),
+            Class::Unsigned => format!("uint256({})", integer(&word.to_string())),
             Class::Signed => format!("int256({})", I256::from_raw(word)),
             Class::Address => self.address(Address::from_word(word.into())),
             Class::Bool => (!word.is_zero()).to_string(),

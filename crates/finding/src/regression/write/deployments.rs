@@ -77,7 +77,7 @@ impl Writer<'_> {
             match parameter {
                 _ if config.is_some_and(|config| config.adds(&instance.name)) => instance.name.clone(),
                 Some((_, it)) if id != InstanceId::MAIN && !matches!(it.name.trim_matches('_'), "to" | "spender") => {
-                    it.name.clone()
+                    without_address(&it.name).to_owned()
                 }
                 _ if is_nameless => instance.name.clone(),
                 _ => instance.contract.clone(),
@@ -363,4 +363,10 @@ fn labelled(parameters: &[&str], arguments: &[String]) -> String {
     }
     let pairs = Vec::from_iter(parameters.iter().zip(arguments).map(|(name, value)| format!("{name}: {value}")));
     format!("{{{}}}", pairs.join(", "))
+}
+
+/// A variable has the contract's type, so `_tokenAddress` names it `token`.
+fn without_address(parameter: &str) -> &str {
+    let stem = ["Address", "Addr"].iter().find_map(|suffix| parameter.trim_end_matches('_').strip_suffix(suffix));
+    stem.filter(|stem| stem.trim_matches('_').len() > 1).unwrap_or(parameter)
 }
