@@ -235,6 +235,7 @@ fn safe_changes_are_not_reported() {
         ("address public owner;", "address public owner; uint256 public fee;"),
         ("address public owner; uint256[50] __gap;", "address public owner; uint256 public fee; uint256[49] __gap;"),
         ("address public owner;", "/// @custom:oz-renamed-from owner\naddress public admin;"),
+        ("address public owner;", "/// @custom:oz-renamed-from boss\naddress public owner;"),
         ("uint8 public paused;", "/// @custom:oz-retyped-from uint8\nbool public paused;"),
         ("address public owner;", "uint256 public constant FEE = 1; address public owner;"),
     ] {

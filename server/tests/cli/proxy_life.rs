@@ -128,3 +128,21 @@ fn a_script_can_allow_an_initial_value() {
         .write("scripts/deploy.js", "upgrades.deployProxy(Fees, [], { unsafeAllow: ['state-variable-assignment'] });");
     check(&repository, &[]);
 }
+
+#[test]
+fn an_implementation_with_facets_is_paired_with_no_other_contract() {
+    let forwarder = |members: &str| {
+        format!(
+            "contract Router {{ address facet; {members}
+                fallback() external {{ (bool ok,) = facet.delegatecall(msg.data); require(ok); }} }}"
+        )
+    };
+    let other = "contract Counter is Initializable { uint public count;
+        function initialize() external initializer {} function add() external { count += 1; } }";
+    let collisions = |members: &str| {
+        let report = project(&(forwarder(members) + other)).run_for("fuzz", 500);
+        serious(&report).iter().filter(|message| message.contains("shares storage")).count()
+    };
+    assert_eq!(collisions("constructor(address to) { facet = to; }"), 1);
+    assert_eq!(collisions("function initialize(address to) external { require(facet == address(0)); facet = to; }"), 0);
+}

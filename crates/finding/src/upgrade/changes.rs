@@ -67,7 +67,8 @@ fn of_layouts<'a>(
 ) -> Vec<Finding> {
     let Some([old, new]) = layouts else { return Vec::new() };
     let comparison = LayoutComparison { old, new, after, since, discovery };
-    let changes = comparison.old.changes_to(&comparison.new);
+    let mut changes = comparison.old.changes_to(&comparison.new);
+    changes.retain(|change| !harmless::is_earlier_rename([&comparison.old, &comparison.new], change));
     let pointers = comparison.new.code_pointers();
     if changes.is_empty() && pointers.is_empty() {
         return Vec::new();

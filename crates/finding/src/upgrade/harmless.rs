@@ -22,6 +22,17 @@ pub(super) fn describe([old, new]: [&Layout; 2], change: &LayoutChange) -> Optio
     }
 }
 
+/// Whether only the annotation of a rename is new, and the old layout has the new name already. Older manifests omit annotations.
+pub(super) fn is_earlier_rename([old, new]: [&Layout; 2], change: &LayoutChange) -> bool {
+    let (ChangeKind::Renamed, Some(before), Some(after)) = (change.kind, change.before, change.after) else {
+        return false;
+    };
+    let old_fields = old.fields_of(change.namespace.as_deref());
+    let (before, after) = (&old_fields[before], &new.fields_of(change.namespace.as_deref())[after]);
+    let is_former_name_used = old_fields.iter().any(|field| Some(&field.name) == after.renamed_from.as_ref());
+    (&before.name, before.begin) == (&after.name, after.begin) && !is_former_name_used
+}
+
 fn of_members([old, new]: [&Layout; 2], change: &LayoutChange, clashes: &[Clash]) -> Option<(String, &'static str)> {
     let kept = old.kept(new, change);
     let is_kept = |leaf: &Leaf| kept.iter().any(|pair| pair.before.name == leaf.name);

@@ -89,6 +89,8 @@ fn candidates(proxy: &Harness, own: &Layout, config: &Config) -> (Vec<(ContractI
     if !paired.is_empty() || !made_for.is_empty() {
         return (paired, true);
     }
-    others.retain(|(id, _)| Layout::is_upgradeable(build, *id));
+    // A contract with an initializer is an implementation itself. It forwards calls to its own facets, and not to any contract.
+    let is_implementation = is_initialized(proxy.contract);
+    others.retain(|(id, _)| !is_implementation && Layout::is_upgradeable(build, *id));
     (others, false)
 }
