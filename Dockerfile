@@ -6,6 +6,8 @@
 FROM rust:1.93-bookworm AS build
 WORKDIR /bellwether
 COPY . .
+# For `--version`: --build-arg BELLWETHER_COMMIT=$(git rev-parse --short=8 HEAD)
+ARG BELLWETHER_COMMIT
 RUN cargo build --profile dist --locked --package bellwether-server --bin bellwether
 
 FROM node:22-bookworm-slim

@@ -9,6 +9,8 @@ export CARGO_TARGET_DIR="$cache/build/target"
 # times, so it would rebuild everything in each clone. In the copy, a file is touched only if its content has changed.
 enter_copy() {
   local copy="$cache/build/source" tree
+  # The copy gets a new commit in each run, for which cargo would build the server again.
+  export BELLWETHER_COMMIT=work-tree
   if [ "$PWD" -ef "$copy" ]; then return; fi
   git init --quiet "$copy"
   # One run at a time. Close this descriptor for commands whose children may outlive them.

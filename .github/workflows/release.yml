@@ -1,5 +1,5 @@
 # Builds an archive, an npm package and a .vsix for each entry of .github/platforms.json, and has each of them find a planted bug on
-# its platform. A tag such as `v0.1.0`, which must be the version in Cargo.toml, then publishes them. A manual run publishes nothing.
+# its platform. A tag such as `v0.1.1`, which must be the version in Cargo.toml, then publishes them. A manual run publishes nothing.
 name: Release
 
 on:

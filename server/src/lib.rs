@@ -37,7 +37,7 @@ use std::process::ExitCode;
 
 /// Fuzzes Solidity while it is being written.
 #[derive(Debug, Parser)]
-#[command(name = "bellwether", version, about, propagate_version = true)]
+#[command(name = "bellwether", version = env!("BELLWETHER_LONG_VERSION"), about, propagate_version = true)]
 struct Cli {
     #[command(subcommand)]
     command: Command,

@@ -75,23 +75,23 @@ fn a_healthy_machine_passes_every_check() {
         ("npm", "10.2.4"),
         ("nvim", "NVIM v0.11.2"),
         ("code", "1.97.0"),
-        ("bellwether", "bellwether 0.1.0"),
+        ("bellwether", "bellwether 0.1.1"),
     ] {
         machine.program(&format!("bin/{name}"), says);
     }
-    machine.write("home/.vscode/extensions/bellwether.bellwether-0.1.0-linux-x64/package.json", "{}");
+    machine.write("home/.vscode/extensions/bellwether.bellwether-0.1.1-linux-x64/package.json", "{}");
     let output = machine.doctor(&[]);
     expect![[r#"
-        ✓ bellwether: version 0.1.0
+        ✓ bellwether: version 0.1.1
         ✓ project: $ROOT/project (Foundry), 1 file
         ✓ trust: not needed: the project supplies no executables
         ✓ solc: 0.8.30 for src/A.sol: on PATH
         ✓ node: v20.11.0
         ✓ npm: 10.2.4
         ✓ cache: $ROOT/home/.cache/bellwether, 0 KiB
-        ✓ on PATH: bellwether 0.1.0
+        ✓ on PATH: bellwether 0.1.1
         ✓ VS Code: 1.97.0
-        ✓ VS Code: extension bellwether.bellwether-0.1.0-linux-x64
+        ✓ VS Code: extension bellwether.bellwether-0.1.1-linux-x64
         ✓ Neovim: NVIM v0.11.2
 
         All is well.
@@ -143,7 +143,7 @@ fn each_problem_is_reported_with_a_remedy() {
     machine.program("bin/nvim", "NVIM v0.9.5");
     let output = machine.doctor(&[]);
     expect![[r#"
-        ✓ bellwether: version 0.1.0
+        ✓ bellwether: version 0.1.1
         ✓ project: $ROOT/project (Foundry), 3 files
         ✗ settings: $ROOT/project/bellwether.toml:2: unknown setting `worker`; did you mean `workers`?
           → correct it; until then the default is used

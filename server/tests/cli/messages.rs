@@ -26,6 +26,18 @@ fn fuzz(project: &Project, entries: &[(&str, &str)]) -> String {
 }
 
 #[test]
+fn the_version_has_the_commit_if_the_sources_are_a_clone() {
+    let printed = run(&project(""), "--version");
+    let after_number = printed.strip_prefix(concat!("bellwether ", env!("CARGO_PKG_VERSION"))).unwrap();
+    let is_clone = fs::exists(concat!(env!("CARGO_MANIFEST_DIR"), "/../.git")).unwrap();
+    if option_env!("BELLWETHER_COMMIT").map_or(is_clone, |commit| !commit.is_empty()) {
+        assert!(after_number.starts_with(" (") && after_number.ends_with(")\n"), "{printed}");
+    } else {
+        assert_eq!(after_number, "\n");
+    }
+}
+
+#[test]
 fn a_function_that_never_succeeds_is_reported_whatever_its_name() {
     let contract = |name: &str| {
         format!(
