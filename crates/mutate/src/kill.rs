@@ -24,6 +24,7 @@ use bellwether_source::{
 };
 use bellwether_world::{
     harness::{Harness, HarnessKind},
+    input::{CallId, Omission},
     world::{WorldError, foundry::is_suite},
 };
 use parking_lot::Mutex;
@@ -233,7 +234,7 @@ impl TestRun<'_> {
     }
 
     /// Runs all other inputs, and records the outcome of every mutant that is still open. Returns the notes, each with its file.
-    pub(super) fn second_round(mut self, record: Record<'_>) -> BTreeSet<(String, String)> {
+    pub(super) fn second_round(&mut self, record: Record<'_>) -> BTreeSet<(String, String)> {
         let cx = self.testing.cx;
         if !self.open.is_empty() || !self.alone.is_empty() {
             self.run_controls(Extent::Whole);
@@ -254,7 +255,28 @@ impl TestRun<'_> {
         for test in &self.tests {
             test.notes.iter().for_each(|note| self.note(test.suite, note.clone()));
         }
-        self.notes.into_inner()
+        std::mem::take(self.notes.get_mut())
+    }
+
+    /// Whether the test function with this name in this file is left out, because it does not pass or cannot be run.
+    pub(super) fn is_left_out(&self, file: &str, name: &str) -> bool {
+        for test in &self.tests {
+            if let Subject::Function(function) = &test.subject
+                && matches!(test.state, TestState::LeftOut | TestState::Fragile)
+                && is_named(&self.suites[test.suite], function.call, file, name)
+            {
+                return true;
+            }
+        }
+        for suite in &self.suites {
+            let Some(rules) = suite.original.harness.calls.test_rules() else { continue };
+            for (function, omission) in &rules.omitted {
+                if matches!(omission, Omission::Invalid(_)) && is_named(suite, CallId::main(*function), file, name) {
+                    return true;
+                }
+            }
+        }
+        false
     }
 
     fn start_suites(&mut self) {
@@ -408,6 +430,11 @@ fn is_kill(outcome: Option<&Outcome>) -> bool {
 fn file_of(suite: &Suite) -> &str {
     let harness = &suite.original.harness;
     harness.build.qualified_name(harness.contract).0
+}
+
+/// Whether a suite is in this file, and its function has this name.
+fn is_named(suite: &Suite, call: CallId, file: &str, name: &str) -> bool {
+    file_of(suite) == file && suite.original.harness.calls.function(call).name == name
 }
 
 /// The outcome of a mutant whose own build fails.

@@ -1,6 +1,7 @@
-//! The build of a [`Baseline`] that the behaviour diff needs.
+//! Compiles the part of a [`Baseline`] that the behaviour diff needs: the earlier versions of the edited files, and of the
+//! files that contain their code.
 
-use super::revision::{Baseline, Job, first_error, is_written, without_via_ir};
+use super::revision::{Baseline, Job, Texts, first_error, is_written, without_via_ir};
 use anyhow::{Result, bail};
 use bellwether_diff::files_with_edited_code;
 use bellwether_source::{
@@ -8,19 +9,27 @@ use bellwether_source::{
     project::Project,
 };
 use bellwether_world::harness::HarnessKind;
-use std::{collections::BTreeSet, path::Path, sync::Arc};
+use std::{
+    collections::BTreeSet,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
 
 impl Baseline {
     /// Notes on the files that exist in only one version. If `only` is set, other files are not listed.
     pub(crate) fn other_files(&self, project: &Project, build: &Build, only: Option<&Path>) -> Vec<String> {
-        let is_asked = |path: &Path| only.is_none_or(|only| only == path);
-        let sources = build.sources.iter().filter(|source| is_asked(&source.path));
-        let added =
-            sources.filter(|source| !source.foreign && is_written(source) && !self.texts.contains_key(&source.path));
-        let added = added.map(|source| format!("{} is new, except for contracts that moved there", source.name));
-        let removed = self.removed(project).filter(|path| is_asked(path));
-        let removed = removed.map(|path| format!("{} was removed or renamed", project.relative(path)));
-        added.chain(removed).collect()
+        let mut notes = Vec::new();
+        for source in &build.sources {
+            if is_listed(&source.path, only) && is_written(source) && self.lacks_own_file(source) {
+                notes.push(format!("{} is new, except for contracts that moved there", source.name));
+            }
+        }
+        for path in self.removed(project) {
+            if is_listed(path, only) {
+                notes.push(format!("{} was removed or renamed", project.relative(path)));
+            }
+        }
+        notes
     }
 
     /// The build to compare `build` with; `None` if no production file differs. Reuses the last build if it has the
@@ -31,57 +40,106 @@ impl Baseline {
         build: &Arc<Build>,
         compiler: impl FnOnce() -> Compiler,
     ) -> Result<Option<Arc<Build>>> {
-        let (earlier, mut files) = (self.project(project), BTreeSet::from_iter(self.removed(project).cloned()));
-        let is_moved = |it: &Source| !it.foreign && !files.is_empty() && !self.texts.contains_key(&it.path);
-        let is_edited = |it: &Source| self.differs(it) || is_moved(it) || Self::is_remapped(it, [&earlier, project]);
-        let is_production = |it: &Source| is_written(it) && !(it.foreign && it.is_test);
-        let sources = (0..).map(SourceId).zip(&build.sources);
-        let edited =
-            BTreeSet::from_iter(sources.filter(|(_, it)| is_production(it) && is_edited(it)).map(|(id, _)| id));
+        let earlier = self.project(project);
+        let projects = [&earlier, project];
+        let removed: BTreeSet<PathBuf> = self.removed(project).cloned().collect();
+        let edited = self.edited_sources(build, projects, &removed);
         if edited.is_empty() {
+            // The current build is the baseline's, so the next edit can be compared with it.
             if !build.has_errors() {
-                self.built = Some((build.clone(), build.sources.iter().map(|source| source.path.clone()).collect()));
+                let files = build.sources.iter().map(|source| source.path.clone()).collect();
+                self.built = Some((build.clone(), files));
             }
             return Ok(None);
         }
-        // Both builds use the current tests.
-        let mut texts = self.overlay(build);
-        let current = build.sources.iter().filter(|source| source.is_test);
-        texts.extend(current.map(|source| (source.path.clone(), source.text.clone())));
-        let existed = |it: &&Arc<Source>| {
-            let written = if is_written(it) { it } else { it.imports.first().map_or(&***it, |id| build.source(*id)) };
-            (self.texts.contains_key(&written.path) || it.is_test) && !Self::is_remapped(it, [&earlier, project])
-        };
-        files.extend(
-            needed(build, &edited)
-                .into_iter()
-                .map(|id| &build.sources[id.0 as usize])
-                .filter(existed)
-                .map(|it| it.path.clone()),
-        );
-        self.built.take_if(|(_, known)| !files.is_subset(known));
-        let compile = || {
+
+        let texts = self.overlay_with_current_tests(build);
+        let mut files = removed;
+        for id in needed(build, &edited) {
+            let source = build.source(id);
+            if self.has_version_of(source, build) && !Self::is_remapped(source, projects) {
+                files.insert(source.path.clone());
+            }
+        }
+        self.built.take_if(|(_, compiled_files)| !files.is_subset(compiled_files));
+        let (before, _) = self.built.get_or_insert_with(|| {
             let job = Job { project: without_via_ir(&earlier), files: files.iter().cloned().collect(), texts };
             (job.run(compiler()), files)
-        };
-        let (before, _) = self.built.get_or_insert_with(compile);
-        // The diff reports each file that fails. Without any, it would see no edit.
+        });
+
+        // The diff reports each file that fails. If the build names no file at all, the diff would see no edit.
         if before.sources.is_empty() && before.failed.is_empty() && before.has_errors() {
-            bail!(
-                "the baseline ({}) does not compile: {}; choose another revision",
-                self.name,
-                first_error(project, before)
-            );
+            let error = first_error(project, before);
+            bail!("the baseline ({}) does not compile: {error}; choose another revision", self.name);
         }
         Ok(Some(before.clone()))
     }
+
+    /// The files of a build whose code may differ from the baseline's. `projects` are the earlier and the current one.
+    fn edited_sources(
+        &self,
+        build: &Build,
+        projects: [&Project; 2],
+        removed: &BTreeSet<PathBuf>,
+    ) -> BTreeSet<SourceId> {
+        let mut edited = BTreeSet::new();
+        for (id, source) in (0..).map(SourceId).zip(&build.sources) {
+            let is_production = is_written(source) && !(source.foreign && source.is_test);
+            if !is_production {
+                continue;
+            }
+            // A new file may be a removed file under a new path.
+            let may_have_moved = !removed.is_empty() && self.lacks_own_file(source);
+            if self.differs(source) || may_have_moved || Self::is_remapped(source, projects) {
+                edited.insert(id);
+            }
+        }
+        edited
+    }
+
+    /// Whether a source is one of the project's own, and the baseline has no file at its path.
+    fn lacks_own_file(&self, source: &Source) -> bool {
+        !source.foreign && !self.texts.contains_key(&source.path)
+    }
+
+    /// The baseline's texts with the tests of `build`, so that both builds use the same tests.
+    fn overlay_with_current_tests(&self, build: &Build) -> Texts {
+        let mut texts = self.overlay(build);
+        for test in build.sources.iter().filter(|source| source.is_test) {
+            texts.insert(test.path.clone(), test.text.clone());
+        }
+        texts
+    }
+
+    /// Whether the baseline's build can have a source of `build`.
+    fn has_version_of(&self, source: &Source, build: &Build) -> bool {
+        if source.is_test {
+            return true;
+        }
+        // A wrapper is generated from the file that it imports first.
+        let file: &Source = match source.imports.first() {
+            Some(wrapped) if !is_written(source) => build.source(*wrapped),
+            _ => source,
+        };
+        self.texts.contains_key(&file.path)
+    }
+}
+
+fn is_listed(path: &Path, only: Option<&Path>) -> bool {
+    only.is_none_or(|only| only == path)
 }
 
 /// The files to compile. Tests are slow, so they are left out unless nothing else can be deployed.
 fn needed(build: &Build, edited: &BTreeSet<SourceId>) -> BTreeSet<SourceId> {
-    let files = &files_with_edited_code(build, edited) | edited;
-    let tests = build.contract_ids().filter(|id| HarnessKind::of(build, *id) == HarnessKind::Test);
-    let production = &files - &tests.map(|id| build.contract(id).source).filter(|id| !edited.contains(id)).collect();
-    let is_enough = production.iter().any(|id| build.contracts_in(*id).any(|contract| contract.is_deployable()));
-    if is_enough { production } else { files }
+    let mut affected = files_with_edited_code(build, edited);
+    affected.extend(edited);
+    let mut production = affected.clone();
+    for contract in build.contract_ids() {
+        let file = build.contract(contract).source;
+        if HarnessKind::of(build, contract) == HarnessKind::Test && !edited.contains(&file) {
+            production.remove(&file);
+        }
+    }
+    let is_deployable = production.iter().any(|id| build.contracts_in(*id).any(|contract| contract.is_deployable()));
+    if is_deployable { production } else { affected }
 }

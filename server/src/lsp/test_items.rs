@@ -8,7 +8,7 @@ use super::{
     throttle::{Throttle, are_same},
 };
 use bellwether_finding::Finding;
-use bellwether_fuzzer::verdict::{Test, TestFailure, TestStatus};
+use bellwether_fuzzer::verdict::{Test, TestFailure, TestStatus, Tests};
 use std::{collections::HashMap, sync::Arc, time::Instant};
 use tower_lsp_server::ls_types::Location;
 
@@ -22,72 +22,106 @@ pub(super) fn id(test: &Test) -> String {
     format!("{}/{}", test.build.root.display(), test.id())
 }
 
+/// The tests of one project, without those whose file or first line is gone.
 pub(super) fn of_project(results: &Results, documents: &Documents) -> Vec<TestItem> {
     let (measured, is_stale) = results.measured();
     let findings: HashMap<&str, &Finding> =
         results.findings().map(|finding| (finding.id.as_str(), &**finding)).collect();
-    let causes = measured.tests.causes();
-    let causes: HashMap<String, String> = causes
-        .iter()
-        .flat_map(|cause| cause.tests.iter().filter_map(|test| Some((test.id(), cause.function()?.to_owned()))))
-        .collect();
+    let causes = likely_causes(&measured.tests);
+    // The tests of one file share a tracker. The key is the text, since a stale test ran on an older one.
     let mut trackers: HashMap<*const str, Tracker<'_>> = HashMap::new();
     let mut items = Vec::new();
     for test in &measured.tests.list {
         let (source, span) = test.location();
-        let tracker = || documents.tracker(&source.path, &source.text, results.text_on_disk(&source.path));
-        let tracker = trackers.entry(Arc::as_ptr(&source.text)).or_insert_with(tracker);
-        let place = tracker.locate(head(source, span)).filter(|_| !results.is_deleted(&source.path));
-        let Some((uri, place)) = documents.uri(&source.path).zip(place) else { continue };
+        if results.is_deleted(&source.path) {
+            continue;
+        }
+        let tracker = trackers
+            .entry(Arc::as_ptr(&source.text))
+            .or_insert_with(|| documents.tracker(&source.path, &source.text, results.text_on_disk(&source.path)));
+        let Some(header) = tracker.locate(head(source, span)) else { continue };
+        let Some(uri) = documents.uri(&source.path) else { continue };
+
         let is_edited = tracker.locate(span).is_none_or(|whole| whole.edited);
         let state = if is_stale || is_edited { TestState::Pending } else { state(test) };
-        let finding = test.finding().and_then(|id| findings.get(id).copied()).filter(|_| state == TestState::Failed);
-        let failure = |finding: &Finding| {
-            let (source, span) = finding.failing_check().unwrap_or((finding.place().source, finding.span));
-            let source = finding.harness.build.source(source);
-            let place = documents.locate(&source.path, &source.text, span, results.text_on_disk(&source.path))?;
-            Some(Location::new(documents.uri(&source.path)?, place.range))
+        let finding = match test.finding() {
+            Some(id) if state == TestState::Failed => findings.get(id).copied(),
+            _ => None,
         };
+        let cause = causes.get(&test.id()).map(String::as_str);
+        let message = if state == TestState::Pending { None } else { message(test, finding, cause) };
         let (file, contract) = test.build.qualified_name(test.contract);
         items.push(TestItem {
             id: id(test),
             file: file.to_owned(),
             contract: contract.to_owned(),
             name: test.verdict.name().to_owned(),
-            location: Location::new(uri, place.range),
-            message: message(test, finding, causes.get(&test.id())).filter(|_| state != TestState::Pending),
+            location: Location::new(uri, header.range),
+            message,
             state,
             finding: finding.map(|finding| finding.id.clone()),
-            failure: finding.and_then(failure),
+            failure: finding.and_then(|finding| failure_location(finding, results, documents)),
         });
     }
     items
 }
 
-/// Explains why a test did not pass: its outcome, the compared values, the function that is the likely `cause` and,
-/// for an invariant, the call sequence.
-fn message(test: &Test, finding: Option<&Finding>, cause: Option<&String>) -> Option<String> {
-    match &test.verdict.status {
-        TestStatus::Held(()) | TestStatus::NotApplicable => None,
-        TestStatus::Skipped(skip) => Some(skip.to_string()),
-        TestStatus::Violated(TestFailure { message, .. }) => {
-            let ending = finding.and_then(|finding| finding.summary().steps.last()).map(|last| last.ending.clone());
-            let cause = cause.map(|function| format!("Likely cause: {function}"));
-            let compared =
-                finding.and_then(|finding| finding.comparison.told()).map(|operands| operands.replace('`', ""));
-            let is_plain = ending.is_some() && message.ends_with(&format!(": {}()", test.verdict.name()));
-            let lines = ending.into_iter().chain(compared).chain(cause).chain((!is_plain).then(|| message.clone()));
-            Some(Vec::from_iter(lines).join("\n"))
+/// By the id of a failing test, the function that most likely causes the failure.
+fn likely_causes(tests: &Tests) -> HashMap<String, String> {
+    let mut functions = HashMap::new();
+    for cause in tests.causes() {
+        let Some(function) = cause.function() else { continue };
+        for test in &cause.tests {
+            functions.insert(test.id(), function.to_owned());
         }
     }
+    functions
+}
+
+/// The current location of the check that fails, or else of the finding.
+fn failure_location(finding: &Finding, results: &Results, documents: &Documents) -> Option<Location> {
+    let (source, span) = finding.failing_check().unwrap_or((finding.place().source, finding.span));
+    let source = finding.harness.build.source(source);
+    let tracked = documents.locate(&source.path, &source.text, span, results.text_on_disk(&source.path))?;
+    let uri = documents.uri(&source.path)?;
+    Some(Location::new(uri, tracked.range))
+}
+
+/// Explains why a test did not pass: its outcome, the compared values, the function that is the likely `cause` and,
+/// for an invariant, the call sequence.
+fn message(test: &Test, finding: Option<&Finding>, cause: Option<&str>) -> Option<String> {
+    let failure = match &test.verdict.status {
+        TestStatus::Held(()) | TestStatus::NotApplicable => return None,
+        TestStatus::Skipped(skip) => return Some(skip.to_string()),
+        TestStatus::Violated(TestFailure { message, .. }) => message,
+    };
+    let last_step = finding.and_then(|finding| finding.summary().steps.last());
+    let mut lines: Vec<String> = Vec::new();
+    if let Some(step) = last_step {
+        lines.push(step.ending.clone());
+    }
+    if let Some(operands) = finding.and_then(|finding| finding.comparison.told()) {
+        lines.push(operands.replace('`', ""));
+    }
+    if let Some(function) = cause {
+        lines.push(format!("Likely cause: {function}"));
+    }
+    // The failure's message ends with the calls. If that is only the test itself, it adds nothing to the outcome.
+    let is_redundant = last_step.is_some() && failure.ends_with(&format!(": {}()", test.verdict.name()));
+    if !is_redundant {
+        lines.push(failure.clone());
+    }
+    Some(lines.join("\n"))
 }
 
 /// Tracks the test list that the client has. The whole list is sent when it changes, at most once a second.
 #[derive(Debug, Default)]
 pub(super) struct TestUpdates {
     sent: TestItems,
-    /// The results and documents that `sent` was computed from.
-    seen: (Vec<Arc<Results>>, Arc<Documents>),
+    /// The results that `sent` was computed from.
+    seen_results: Vec<Arc<Results>>,
+    /// The documents that `sent` was computed from.
+    seen_documents: Arc<Documents>,
     throttle: Throttle,
 }
 
@@ -99,16 +133,19 @@ impl TestUpdates {
         results: Vec<Arc<Results>>,
         documents: &Arc<Documents>,
     ) -> Option<TestItems> {
-        self.throttle.set_pending(!Arc::ptr_eq(&self.seen.1, documents) || !are_same(&self.seen.0, &results));
+        let is_current = Arc::ptr_eq(&self.seen_documents, documents) && are_same(&self.seen_results, &results);
+        self.throttle.set_pending(!is_current);
         if !self.throttle.poll(now) {
             return None;
         }
         let tests = of_projects(&results, documents);
-        self.seen = (results, documents.clone());
-        (tests != self.sent).then(|| {
-            self.sent = tests.clone();
-            tests
-        })
+        self.seen_results = results;
+        self.seen_documents = documents.clone();
+        if tests == self.sent {
+            return None;
+        }
+        self.sent = tests.clone();
+        Some(tests)
     }
 
     /// The time of the next pending notification, if any.

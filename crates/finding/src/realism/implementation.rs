@@ -1,10 +1,12 @@
-//! An implementation's own storage is never used. Calls of it matter only if they can destroy it.
+//! Detects findings that call an implementation contract directly, and not through its proxy. An implementation's own
+//! storage is never used, so such calls matter only if they can destroy it.
 
 use super::case::{Case, Executed, Suspicion, callee};
 use crate::model::Finding;
+use alloy_primitives::Address;
 use bellwether_evm::{
     code::Layout,
-    evm::{CallKind, FailureKind, Instruments, TEST_ADDRESS},
+    evm::{CallKind, CallNode, FailureKind, Instruments, Snapshot, TEST_ADDRESS},
 };
 use bellwether_oracle::{
     oracle::{OracleSet, traits},
@@ -16,81 +18,136 @@ use bellwether_world::{
     input::{CallId, InstanceId, Origin, Sequence, Setup, SetupStep, Transaction},
 };
 
-/// The last call, or its callback, goes to an implementation. The control calls its proxy.
+/// The selector of a function; `None` for `receive`, `fallback` and the constructor.
+type Selector = Option<[u8; 4]>;
+
+/// Suspects a finding whose last call, or a callback of it, goes to an implementation. The control calls its proxy.
 pub(super) fn bare(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
-    let Finding { harness, sequence, .. } = &case.finding;
-    let last = sequence.transactions.last()?;
-    let proxy_of = |id| harness.calls.deployed().find(|it| it.1.origin == Origin::Proxy(id)).map(|it| it.0);
+    let finding = &case.finding;
+    let last = finding.sequence.transactions.last()?;
     let mut calls = std::iter::once(last).chain(last.callback_calls());
-    let target =
-        calls.find(|call| proxy_of(call.call.target).is_some() || is_never_initialized(case, call))?.call.target;
-    let controls = Vec::from_iter(proxy_of(target).map(|proxy| redirected(sequence, target, proxy)));
-    (!is_destroyed(&case.finding, target)).then_some(Suspicion { assumption: Assumption::BareImplementation, controls })
+    let direct_call = calls.find(|call| calls_implementation(case, call))?;
+    let implementation = direct_call.call.target;
+    if is_destroyed(finding, implementation) {
+        return None;
+    }
+    let controls = match proxy_of(&finding.harness, implementation) {
+        Some(proxy) => vec![redirected(&finding.sequence, implementation, proxy)],
+        None => Vec::new(),
+    };
+    Some(Suspicion { assumption: Assumption::BareImplementation, controls })
+}
+
+fn calls_implementation(case: &Case, call: &Transaction) -> bool {
+    proxy_of(&case.finding.harness, call.call.target).is_some() || is_never_initialized(case, call)
+}
+
+fn proxy_of(harness: &Harness, implementation: InstanceId) -> Option<InstanceId> {
+    let (proxy, _) = harness.calls.deployed().find(|(_, instance)| instance.origin == Origin::Proxy(implementation))?;
+    Some(proxy)
 }
 
 /// Whether a call goes to an upgradeable instance that no step initializes: a dependency, such as the original of a
 /// factory's clones, or a contract whose constructor only set the flag of its initializer.
 fn is_never_initialized(case: &Case, call: &Transaction) -> bool {
-    let (harness, target) = (&case.finding.harness, call.call.target);
-    let (instance, address) = (harness.calls.instance(target), callee(harness, call));
-    let initializers = instance.interface.functions.iter().filter(|function| function.can_change_state());
-    let selectors = Vec::from_iter(
-        initializers
-            .filter(|initializer| is_called_initializer(&initializer.name))
-            .map(|initializer| initializer.selector),
-    );
-    let is_initialized = |step: &Executed| {
-        step.nodes.iter().any(|node| node.target == address && node.success && selectors.contains(&node.selector()))
-    };
-    let is_locked = || {
-        let (mut executor, Some(end)) = (harness.executor(), case.setup().last()) else { return false };
-        executor.set_detailed(true);
-        end.after.words(address).filter(|word| !word.is_zero()).count() == 1
-            && instance.interface.functions.iter().filter(|function| selectors.contains(&function.selector)).all(|it| {
-                let call = Transaction::with_nothing(CallId { target, function: it.id }, TEST_ADDRESS, &harness.calls);
-                harness.world.act(&mut executor, &harness.calls, Action::Call(&call), &end.after);
-                let mut frames = executor.observation().calls.nodes().iter();
-                frames.all(|it| {
-                    !it.success && it.kind != CallKind::Delegate && it.storage.iter().all(|it| it.stored.is_none())
-                })
-            })
-    };
-    (target != InstanceId::MAIN || harness.has_fixed_setup())
-        && !selectors.is_empty()
-        && is_upgradeable(harness, target)
-        && case.setup().last().is_some_and(|it| it.after.has_code(address))
-        && !case.steps().iter().any(is_initialized)
-        && (target != InstanceId::MAIN || is_locked())
+    let harness = &case.finding.harness;
+    let target = call.call.target;
+    let is_dependency = target != InstanceId::MAIN;
+    if !is_dependency && !harness.has_fixed_setup() {
+        return false;
+    }
+    let initializers = initializer_selectors(harness, target);
+    if initializers.is_empty() || !is_upgradeable(harness, target) {
+        return false;
+    }
+
+    // The checks from here on need a run of the sequence.
+    let address = callee(harness, call);
+    let Some(end_of_setup) = case.setup().last() else { return false };
+    let state = &end_of_setup.after;
+    if !state.has_code(address) || case.steps().iter().any(|step| initializes(step, address, &initializers)) {
+        return false;
+    }
+    if is_dependency {
+        return true;
+    }
+    // `_disableInitializers()` sets one word, and every initializer reverts from then on.
+    let nonzero_words = state.words(address).filter(|word| !word.is_zero()).count();
+    nonzero_words == 1 && all_revert_early(harness, target, &initializers, state)
+}
+
+fn initializer_selectors(harness: &Harness, id: InstanceId) -> Vec<Selector> {
+    let functions = harness.calls.instance(id).interface.functions.iter();
+    functions
+        .filter(|function| function.can_change_state() && is_called_initializer(&function.name))
+        .map(|function| function.selector)
+        .collect()
+}
+
+/// Whether a step calls one of an account's initializers successfully.
+fn initializes(step: &Executed, address: Address, initializers: &[Selector]) -> bool {
+    step.nodes.iter().any(|frame| frame.target == address && frame.success && initializers.contains(&frame.selector()))
+}
+
+/// Whether each of these functions, called with default arguments, reverts before it writes or delegates.
+fn all_revert_early(harness: &Harness, target: InstanceId, selectors: &[Selector], state: &Snapshot) -> bool {
+    let mut executor = harness.executor();
+    executor.set_detailed(true);
+    let functions = harness.calls.instance(target).interface.functions.iter();
+    for function in functions.filter(|function| selectors.contains(&function.selector)) {
+        let call = Transaction::with_nothing(CallId { target, function: function.id }, TEST_ADDRESS, &harness.calls);
+        harness.world.act(&mut executor, &harness.calls, Action::Call(&call), state);
+        if !executor.observation().calls.nodes().iter().all(reverts_early) {
+            return false;
+        }
+    }
+    true
+}
+
+fn reverts_early(frame: &CallNode) -> bool {
+    let writes_storage = frame.storage.iter().any(|access| access.stored.is_some());
+    !frame.success && frame.kind != CallKind::Delegate && !writes_storage
 }
 
 pub(super) fn is_upgradeable(harness: &Harness, id: InstanceId) -> bool {
-    harness.contract_of(id).is_some_and(|it| Layout::is_upgradeable(&harness.build, it))
+    harness.contract_of(id).is_some_and(|contract| Layout::is_upgradeable(&harness.build, contract))
 }
 
 /// Whether the attack, aimed at the code behind an instance, destroys it or runs the attacker's code on it.
 pub(super) fn is_destroyed(finding: &Finding, id: InstanceId) -> bool {
-    let (harness, mut is_destroyed) = (&finding.harness, false);
     if !traits(finding.violation.oracle).is_unauthorised {
         return false;
     }
-    let (mut executor, sequence) = (harness.executor(), on_implementation(finding, id));
+    let harness = &finding.harness;
+    let mut executor = harness.executor();
     executor.set_instruments(&Instruments { destructions: true, delegates: true, ..Instruments::default() });
-    harness.run(&mut executor, sequence.as_ref().unwrap_or(&finding.sequence), |step| {
-        is_destroyed = step.executor.observation().failures.iter().any(|it| match it.kind {
-            FailureKind::Destroy { .. } => true,
-            FailureKind::Delegate { code, .. } => harness.calls.at(code).is_none(),
-            _ => false,
-        });
+    let redirected_attack = on_implementation(finding, id);
+    let attack = redirected_attack.as_ref().unwrap_or(&finding.sequence);
+    let mut last_step_destroys = false;
+    harness.run(&mut executor, attack, |step| {
+        let events = &step.executor.observation().failures;
+        last_step_destroys = events.iter().any(|event| is_destructive(harness, &event.kind));
     });
-    is_destroyed
+    last_step_destroys
 }
 
-/// The finding's calls, sent to the implementation of a proxy. No real setup calls an implementation.
-pub(super) fn on_implementation(Finding { harness, sequence, .. }: &Finding, proxy: InstanceId) -> Option<Sequence> {
-    let Origin::Proxy(implementation) = harness.calls.instance(proxy).origin else { return None };
-    let is_kept = |step: &&SetupStep| !matches!(step, SetupStep::Call(it) if it.call.target == implementation);
-    let setup = Setup::new(sequence.setup.steps().iter().filter(is_kept).cloned().collect())?;
-    Some(Sequence { setup, ..redirected(sequence, proxy, implementation) })
+/// Whether a trace event is a `selfdestruct`, or a `delegatecall` to code that the world did not deploy.
+fn is_destructive(harness: &Harness, event: &FailureKind) -> bool {
+    match event {
+        FailureKind::Destroy { .. } => true,
+        FailureKind::Delegate { code, .. } => harness.calls.at(*code).is_none(),
+        _ => false,
+    }
+}
+
+/// The finding's calls, sent to the implementation of a proxy.
+pub(super) fn on_implementation(finding: &Finding, proxy: InstanceId) -> Option<Sequence> {
+    let Origin::Proxy(implementation) = finding.harness.calls.instance(proxy).origin else { return None };
+    // No real setup calls an implementation.
+    let mut steps = finding.sequence.setup.steps().to_vec();
+    steps.retain(|step| !matches!(step, SetupStep::Call(sent) if sent.call.target == implementation));
+    let setup = Setup::new(steps)?;
+    Some(Sequence { setup, ..redirected(&finding.sequence, proxy, implementation) })
 }
 
 /// Moves calls between two instances with the same functions.

@@ -1,9 +1,12 @@
-//! An [`Heir`] has the bases and the setup of a test contract, without its tests. A generated test that inherited the contract would
-//! run all of those once more.
+//! An [`Heir`] is a copy of a test contract with its bases and its setup, but without its tests. A generated test that
+//! inherited the contract would run all of those once more.
 
 use super::model::uses;
-use bellwether_source::compile::{Build, Contract, NodeKind, Span};
-use bellwether_syntax::tokens::tokens;
+use bellwether_source::compile::{Build, Contract, Node, NodeKind, Semantics, Span};
+use bellwether_syntax::{
+    Tree,
+    tokens::{Token, tokens},
+};
 use bellwether_world::input::PropertyKind;
 use std::collections::BTreeSet;
 
@@ -28,65 +31,123 @@ fn is_test(name: &str) -> bool {
 impl Heir {
     /// `None` if the contract inherits tests, or if `code` or its own setup calls one of its tests.
     pub(super) fn of(build: &Build, suite: &Contract, code: &str) -> Option<Self> {
-        let (source, semantics) = (build.source(suite.source), build.semantics());
-        let functions =
-            source.ast.nodes.iter().filter(|node| node.kind == NodeKind::Function && suite.span.contains(node.span));
-        let (tests, others): (Vec<_>, Vec<_>) =
-            functions.partition(|node| node.selector.is_some() && is_test(&node.name));
-        let names =
-            Vec::from_iter(suite.abi.functions().map(|function| function.name.as_str()).filter(|name| is_test(name)));
-        let is_own = |name: &&str| {
-            tests.iter().any(|test| test.name == *name && !test.span.text(&source.text).contains("override"))
-        };
-        if !names.iter().all(is_own) {
-            return None;
-        }
+        let source = build.source(suite.source);
+        let semantics = build.semantics();
+        let nodes = source.ast.nodes.iter();
+        let functions = nodes.filter(|node| node.kind == NodeKind::Function && suite.span.contains(node.span));
+        let (tests, mut helpers): (Vec<&Node>, Vec<&Node>) =
+            functions.partition(|function| function.selector.is_some() && is_test(&function.name));
+        helpers.retain(|function| is_helper(&semantics, suite, function));
 
-        let text = suite.span.text(&source.text);
-        let all = tokens(text);
-        let open = all.iter().position(|token| token.text == "{")?;
-        let bases =
-            all[..open].iter().find(|token| token.text == "is").map_or("", |is| &text[is.end()..all[open].start]);
-        let without = |dropped: &[Span]| {
-            let (mut kept, mut at) = (String::new(), all[open].end());
-            for span in BTreeSet::from_iter(dropped) {
-                let [start, end] = [span.start, span.end].map(|offset| (offset - suite.span.start) as usize);
-                // The comments before a function go with it.
-                let previous =
-                    all[..all.partition_point(|token| token.start < start)].last().map_or(at, |token| token.end());
-                kept += &text[at..previous.max(at)];
-                at = end;
+        // The copy keeps the bases, so it would still have each test that one of them declares.
+        let abi_names = suite.abi.functions().map(|function| function.name.as_str());
+        let test_names: Vec<&str> = abi_names.filter(|name| is_test(name)).collect();
+        for name in &test_names {
+            let is_own = tests.iter().any(|test| test.name == *name && !is_override(&semantics, suite, test));
+            if !is_own {
+                return None;
             }
-            kept + &text[at..all.last().map_or(at, |token| token.start)]
-        };
-        // A helper that only tests call goes too, and then the helpers of that one.
-        let mut dropped = Vec::from_iter(tests.iter().map(|test| test.span));
-        let is_helper = |span: Span| {
-            let function = semantics.at((suite.source, span));
-            !function.is_public() && !function.is_external() && !span.text(&source.text).contains("override")
-        };
-        while let Some(unused) = others.iter().find(|node| {
-            let is_called =
-                || uses(code, &node.name) || uses(&without(&[&dropped[..], &[node.span]].concat()), &node.name);
-            !dropped.contains(&node.span)
-                && !node.name.is_empty()
-                && node.name != "constructor"
-                && is_helper(node.span)
-                && !is_called()
-        }) {
-            dropped.push(unused.span);
         }
-        let members = without(&dropped).replace('\r', "");
-        if tokens(code).iter().chain(&tokens(&members)).any(|token| names.contains(&token.text)) {
+
+        let text = ContractText::of(suite, &source.text)?;
+        let mut dropped: Vec<Span> = tests.iter().map(|test| test.span).collect();
+        // A helper that only tests call goes too, and then the helpers of that one.
+        while let Some(helper) = unused_helper(&text, &helpers, &dropped, code) {
+            dropped.push(helper);
+        }
+        let members = text.members_without(&dropped).replace('\r', "");
+        if mentions_any(code, &test_names) || mentions_any(&members, &test_names) {
             return None;
         }
 
-        let words = tokens(bases).into_iter().chain(tokens(&members)).map(|token| token.text);
-        let imported = BTreeSet::from_iter(words).into_iter().filter(|word| semantics.is_visible(suite.source, word));
+        let bases = text.bases();
+        let words: BTreeSet<&str> = tokens(bases).into_iter().chain(tokens(&members)).map(|token| token.text).collect();
+        let imported = words.into_iter().filter(|word| semantics.is_visible(suite.source, word));
         Some(Self {
             imported: imported.map(str::to_owned).collect(),
             bases: Vec::from_iter(bases.split_whitespace()).join(" "),
             members: members.trim_start_matches('\n').trim_end().to_owned(),
         })
+    }
+}
+
+/// Whether only the contract's own code can call a function. A base may call an override.
+fn is_helper(semantics: &Semantics<'_>, suite: &Contract, function: &Node) -> bool {
+    if function.name.is_empty() || function.name == "constructor" {
+        return false;
+    }
+    !semantics.at((suite.source, function.span)).is_public() && !is_override(semantics, suite, function)
+}
+
+/// Whether a base of the contract declares a function with the same name and parameters.
+fn is_override(semantics: &Semantics<'_>, suite: &Contract, function: &Node) -> bool {
+    let function = semantics.at((suite.source, function.span));
+    let bases = semantics.with_bases(semantics.definition_of(suite)).into_iter().skip(1);
+    bases.flat_map(Tree::definitions).any(|inherited| {
+        inherited.name() == function.name()
+            && inherited.as_function().is_some()
+            && inherited.parameter_types() == function.parameter_types()
+    })
+}
+
+/// The first of the remaining helpers that neither `code` nor another remaining member uses.
+fn unused_helper(text: &ContractText<'_>, helpers: &[&Node], dropped: &[Span], code: &str) -> Option<Span> {
+    for helper in helpers {
+        if dropped.contains(&helper.span) || uses(code, &helper.name) {
+            continue;
+        }
+        let other_members = text.members_without(&[dropped, &[helper.span]].concat());
+        if !uses(&other_members, &helper.name) {
+            return Some(helper.span);
+        }
+    }
+    None
+}
+
+fn mentions_any(code: &str, names: &[&str]) -> bool {
+    tokens(code).iter().any(|token| names.contains(&token.text))
+}
+
+/// The source text of a contract, from which the parts of the copy are cut.
+struct ContractText<'a> {
+    text: &'a str,
+    /// The offset of `text` in its file.
+    start: u32,
+    tokens: Vec<Token<'a>>,
+    /// The index of the token that opens the body.
+    open_brace: usize,
+}
+
+impl<'a> ContractText<'a> {
+    fn of(contract: &Contract, file: &'a str) -> Option<Self> {
+        let text = contract.span.text(file);
+        let tokens = tokens(text);
+        let open_brace = tokens.iter().position(|token| token.text == "{")?;
+        Some(Self { text, start: contract.span.start, tokens, open_brace })
+    }
+
+    /// The list after `is`; empty if there is none.
+    fn bases(&self) -> &'a str {
+        let header = &self.tokens[..self.open_brace];
+        let Some(keyword) = header.iter().find(|token| token.text == "is") else { return "" };
+        &self.text[keyword.end()..self.tokens[self.open_brace].start]
+    }
+
+    /// The text between the braces, without the functions at these spans of the file.
+    fn members_without(&self, dropped: &[Span]) -> String {
+        let mut members = String::new();
+        let mut position = self.tokens[self.open_brace].end();
+        for function in BTreeSet::from_iter(dropped) {
+            let start = (function.start - self.start) as usize;
+            let end = (function.end - self.start) as usize;
+            // The comments before a function go with it, so the cut begins after the preceding token.
+            let preceding = &self.tokens[..self.tokens.partition_point(|token| token.start < start)];
+            let cut = preceding.last().map_or(position, |token| token.end().max(position));
+            members.push_str(&self.text[position..cut]);
+            position = end;
+        }
+        let close_brace = self.tokens.last().map_or(position, |token| token.start);
+        members.push_str(&self.text[position..close_brace]);
+        members
     }
 }

@@ -1,9 +1,10 @@
-//! Finds the getter of a storage slot by experiment. A test that calls it is readable, and survives a fix that moves the variable.
+//! Finds the getter of a storage slot by experiment: it writes two different words to the slot, and looks for a view
+//! function whose result follows them. A test that calls the getter is readable, and survives a fix that moves the variable.
 
 use super::replay::Replayed;
 use alloy_json_abi::{Function, StateMutability};
 use alloy_primitives::{Address, U256};
-use bellwether_evm::evm::{Call, CallTarget, Snapshot, Status};
+use bellwether_evm::evm::{Call, CallTarget, Executor, Snapshot, Status};
 use bellwether_oracle::experiment::{Place, Query, Term};
 use bellwether_source::spec::Class;
 use bellwether_world::{harness::Harness, input::InstanceId};
@@ -14,7 +15,7 @@ const MAX_KEYS: usize = 10;
 /// A getter that returns a part of a slot.
 pub(super) struct SlotGetter {
     pub(super) query: Query,
-    /// What it returns for each of two words.
+    /// Its result for each of the two words.
     pub(super) values: [U256; 2],
     pub(super) is_unsigned: bool,
 }
@@ -22,8 +23,8 @@ pub(super) struct SlotGetter {
 /// The functions of an instance's contract.
 pub(super) fn functions_of(harness: &Harness, id: InstanceId) -> impl Iterator<Item = &Function> {
     let built_in = harness.blueprint(id).built_in().map(|(_, abi)| abi);
-    let compiled = || Some(&harness.build.contract(harness.contract_of(id)?).abi);
-    built_in.or_else(compiled).into_iter().flat_map(|abi| abi.functions())
+    let abi = built_in.or_else(|| Some(&harness.build.contract(harness.contract_of(id)?).abi));
+    abi.into_iter().flat_map(|abi| abi.functions())
 }
 
 /// A word as an argument of this ABI type.
@@ -34,17 +35,20 @@ pub(super) fn argument(ty: &str, word: U256) -> Term {
 /// A whole slot, by its getter if it has one, and its word after the last call.
 pub(super) fn of_word(replayed: &Replayed<'_>, account: Address, slot: U256) -> (Place, U256) {
     let word = replayed.last.after.slot(account, slot);
-    let getter = find(replayed, (account, slot), [word, !word], |mask| mask == U256::MAX);
-    (getter.map_or_else(|| Place::slot(account, slot), |getter| Place::Getter(getter.query)), word)
+    let place = match find(replayed, (account, slot), [word, !word], |mask| mask == U256::MAX) {
+        Some(getter) => Place::Getter(getter.query),
+        None => Place::slot(account, slot),
+    };
+    (place, word)
 }
 
 /// A slot, by a getter that returns all bits which are set in it after the last call.
 pub(super) fn of_only_value(replayed: &Replayed<'_>, account: Address, slot: U256) -> Place {
     let word = replayed.last.after.slot(account, slot);
-    let getter = find(replayed, (account, slot), [word, word ^ U256::ONE], |_| true);
-    getter
-        .filter(|getter| getter.values[0] == word)
-        .map_or_else(|| Place::slot(account, slot), |it| Place::Getter(it.query))
+    match find(replayed, (account, slot), [word, word ^ U256::ONE], |_| true) {
+        Some(getter) if getter.values[0] == word => Place::Getter(getter.query),
+        _ => Place::slot(account, slot),
+    }
 }
 
 /// A getter that returns a part of the slot in which two words differ. `is_wanted` takes the part's bits.
@@ -54,46 +58,108 @@ pub(super) fn find(
     words: [U256; 2],
     is_wanted: impl Fn(U256) -> bool,
 ) -> Option<SlotGetter> {
-    let (last, harness) = (&replayed.last, replayed.last.harness);
+    let last = &replayed.last;
+    let harness = last.harness;
     let instance = harness.calls.at(account).or_else(|| harness.kind_at(&last.after, account))?;
-    let (mut executor, states) = (harness.executor(), words.map(|word| last.after.with_slot(account, slot, word)));
-    let mut returned = |function: &Function, keys: &[U256], state: &Snapshot| {
-        let data = function.selector().into_iter().chain(keys.iter().flat_map(U256::to_be_bytes::<32>));
-        let target = CallTarget::Account(account, data.collect());
-        let outcome = executor
-            .execute(state, &Call { target, value: U256::ZERO, gas_limit: None, scripted: None, ..last.call.clone() });
-        let output = if outcome.status == Status::Success { &outcome.output[..] } else { &[] };
-        Vec::from_iter(output.chunks_exact(32).map(U256::from_be_slice))
+    let mut probe = Probe {
+        executor: harness.executor(),
+        last_call: last.call.clone(),
+        account,
+        words,
+        states: words.map(|word| last.after.with_slot(account, slot, word)),
     };
-    let is_usable = |function: &&Function| {
-        function.state_mutability == StateMutability::View
-            && function.inputs.iter().all(|it| Class::of(&it.ty).is_some())
-    };
-    let mut views = Vec::from_iter(functions_of(harness, instance).filter(is_usable));
+    // The simplest getter makes the most readable test.
+    let mut views: Vec<&Function> = functions_of(harness, instance).filter(|view| may_be_getter(view)).collect();
     views.sort_by_key(|view| (view.outputs.len(), view.inputs.len()));
-    let keys = keys(replayed);
-    for function in views {
-        // Only a result of one word, or a reference to one, keeps the later results at their indices.
-        let flat =
-            function.outputs.iter().take_while(|output| output.components.is_empty() && !output.ty.ends_with(']'));
-        let masks = Vec::from_iter(flat.map(|output| mask(&output.ty).filter(|mask| is_wanted(*mask))));
-        for keys in key_lists(&keys, function.inputs.len()).into_iter().filter(|_| masks.iter().any(Option::is_some)) {
-            let [one, other] = states.each_ref().map(|state| returned(function, &keys, state));
-            let values = one.into_iter().zip(other).map(|(one, other)| [one, other]);
-            let mut parts = values.zip(&masks).enumerate();
-            let part = parts.find(|(_, (values, mask))| mask.is_some_and(|mask| are_parts(*values, words, mask)));
-            let Some((output, (values, _))) = part else { continue };
-            let arguments = function.inputs.iter().zip(keys).map(|(input, key)| argument(&input.ty, key)).collect();
-            let query = Query { output: Some(output), ..Query::new(account, function.signature(), arguments) };
-            return Some(SlotGetter { query, values, is_unsigned: function.outputs[output].ty.starts_with("uint") });
+    let keys = candidate_keys(replayed);
+    for view in views {
+        let masks = output_masks(view, &is_wanted);
+        if masks.iter().all(Option::is_none) {
+            continue;
+        }
+        for arguments in key_lists(&keys, view.inputs.len()) {
+            if let Some(getter) = probe.try_getter(view, &arguments, &masks) {
+                return Some(getter);
+            }
         }
     }
     None
 }
 
+/// Calls view functions on two states that differ only in one slot.
+struct Probe {
+    executor: Executor,
+    /// The view functions are called with the sender and in the block of this call.
+    last_call: Call,
+    account: Address,
+    /// The word that the slot holds in each state.
+    words: [U256; 2],
+    states: [Snapshot; 2],
+}
+
+impl Probe {
+    /// The first output of this call that returns a part of the slot. Only the outputs with a mask count.
+    fn try_getter(&mut self, view: &Function, keys: &[U256], masks: &[Option<U256>]) -> Option<SlotGetter> {
+        let call = self.call_of(view, keys);
+        let first = returned_words(&mut self.executor, &self.states[0], &call);
+        let second = returned_words(&mut self.executor, &self.states[1], &call);
+        for (output, mask) in masks.iter().enumerate() {
+            let Some(mask) = *mask else { continue };
+            let values = [*first.get(output)?, *second.get(output)?];
+            if !are_parts(values, self.words, mask) {
+                continue;
+            }
+            let arguments = view.inputs.iter().zip(keys).map(|(input, key)| argument(&input.ty, *key)).collect();
+            let query = Query { output: Some(output), ..Query::new(self.account, view.signature(), arguments) };
+            let is_unsigned = view.outputs[output].ty.starts_with("uint");
+            return Some(SlotGetter { query, values, is_unsigned });
+        }
+        None
+    }
+
+    fn call_of(&self, view: &Function, keys: &[U256]) -> Call {
+        let calldata = view.selector().into_iter().chain(keys.iter().flat_map(U256::to_be_bytes::<32>));
+        let target = CallTarget::Account(self.account, calldata.collect());
+        Call { target, value: U256::ZERO, gas_limit: None, scripted: None, ..self.last_call.clone() }
+    }
+}
+
+/// The words of a call's return data; none if it fails.
+fn returned_words(executor: &mut Executor, state: &Snapshot, call: &Call) -> Vec<U256> {
+    let outcome = executor.execute(state, call);
+    if outcome.status != Status::Success {
+        return Vec::new();
+    }
+    outcome.output.chunks_exact(32).map(U256::from_be_slice).collect()
+}
+
+fn may_be_getter(function: &Function) -> bool {
+    function.state_mutability == StateMutability::View
+        && function.inputs.iter().all(|input| Class::of(&input.ty).is_some())
+}
+
+/// The mask of each output, up to the first struct or array; `None` for an output that cannot be the wanted part.
+fn output_masks(function: &Function, is_wanted: &impl Fn(U256) -> bool) -> Vec<Option<U256>> {
+    let mut masks = Vec::new();
+    for output in &function.outputs {
+        // A struct or an array may take several words, and then the later outputs are not at their indices.
+        if !output.components.is_empty() || output.ty.ends_with(']') {
+            break;
+        }
+        masks.push(mask(&output.ty).filter(|mask| is_wanted(*mask)));
+    }
+    masks
+}
+
 /// Whether two different values stand at the same byte offset of two words.
 fn are_parts(values: [U256; 2], words: [U256; 2], mask: U256) -> bool {
-    values[0] != values[1] && (0..32_usize).any(|byte| words.map(|word| (word >> (8 * byte)) & mask) == values)
+    if values[0] == values[1] {
+        return false;
+    }
+    (0..32_usize).any(|byte| {
+        let parts = words.map(|word| (word >> (8 * byte)) & mask);
+        parts == values
+    })
 }
 
 /// The bits that a value of this ABI type takes in storage, if it is returned as it is stored.
@@ -108,16 +174,22 @@ fn mask(ty: &str) -> Option<U256> {
 }
 
 /// The words that may be keys: the last call's sender and arguments, the keys that it hashes, and the first indices.
-fn keys(replayed: &Replayed<'_>) -> Vec<U256> {
+fn candidate_keys(replayed: &Replayed<'_>) -> Vec<U256> {
     let call = &replayed.last.call;
-    let data = if let CallTarget::Account(_, data) = &call.target { data.get(4..) } else { None };
-    let arguments = data.unwrap_or_default().chunks_exact(32).map(U256::from_be_slice).take(MAX_KEYS / 2);
-    let all =
-        std::iter::once(call.sender.into_word().into()).chain(arguments).chain(replayed.hashed_keys.iter().copied());
+    let sender: U256 = call.sender.into_word().into();
+    let mut words = vec![sender];
+    if let CallTarget::Account(_, calldata) = &call.target
+        && let Some(arguments) = calldata.get(4..)
+    {
+        words.extend(arguments.chunks_exact(32).map(U256::from_be_slice).take(MAX_KEYS / 2));
+    }
+    words.extend_from_slice(&replayed.hashed_keys);
+    words.extend([U256::ZERO, U256::ONE]);
+
     let mut keys = Vec::new();
-    for key in all.chain([U256::ZERO, U256::ONE]) {
-        if !keys.contains(&key) && keys.len() < MAX_KEYS {
-            keys.push(key);
+    for word in words {
+        if keys.len() < MAX_KEYS && !keys.contains(&word) {
+            keys.push(word);
         }
     }
     keys

@@ -1,11 +1,11 @@
-//! Shows the old and the new layout of the slots that a change concerns, side by side.
+//! Builds and prints the table of a layout change: the old and the new contents of the affected slots, side by side.
 
 use crate::{
     escape::{code_span, escape_markdown},
     model::Finding,
 };
 use alloy_primitives::{U256, U512};
-use bellwether_evm::code::{Layout, LayoutChange, StorageField, StorageType, StoredValue};
+use bellwether_evm::code::{Layout, LayoutChange, PathStep, StorageField, StorageType, StoredValue};
 use bellwether_oracle::witness::{LayoutTable, SlotRow};
 use std::{collections::BTreeSet, fmt::Write};
 
@@ -15,27 +15,47 @@ const MAX_ROWS: usize = 8;
 const MAX_SLOTS: u64 = 32;
 
 /// The table of a group of changes; `None` if no slot differs.
-pub(super) fn of_changes([old, new]: [&Layout; 2], group: &[LayoutChange], since: &str) -> Option<LayoutTable> {
+pub(super) fn of_changes(layouts: [&Layout; 2], group: &[LayoutChange], since: &str) -> Option<LayoutTable> {
+    let [old_layout, new_layout] = layouts;
     let namespace = group.first()?.namespace.as_deref();
-    let fields = [old, new].map(|layout| layout.fields_of(namespace));
-    let changed =
-        group.iter().flat_map(|change| [change.before.map(|at| &fields[0][at]), change.after.map(|at| &fields[1][at])]);
-    let slots = BTreeSet::from_iter(changed.flatten().flat_map(slots_of));
-    // A namespace's slots are counted from its start.
-    let start = fields.iter().filter_map(|fields| fields.first()).map(|field| slot_of(field.begin)).min();
-    let start = start.filter(|_| namespace.is_some());
-    let row = |slot: U256| {
-        let [old, new] = [(old, fields[0]), (new, fields[1])].map(|(layout, fields)| describe(layout, fields, slot));
-        let slot = match start.map(|start| slot - start) {
-            Some(offset) if offset.bit_len() <= 32 => format!("+{offset}"),
-            _ if slot.bit_len() <= 32 => slot.to_string(),
-            _ => format!("{:.10}…", format!("{slot:#066x}")),
-        };
-        (old != new).then_some(SlotRow { slot, old, new })
-    };
-    let mut rows = Vec::from_iter(slots.into_iter().filter_map(row));
-    let omitted = rows.drain(rows.len().min(MAX_ROWS)..).count();
-    (!rows.is_empty()).then(|| LayoutTable { since: since.to_owned(), rows, omitted })
+    let old_fields = old_layout.fields_of(namespace);
+    let new_fields = new_layout.fields_of(namespace);
+    let namespace_start = if namespace.is_some() { first_slot(old_fields, new_fields) } else { None };
+
+    let mut rows = Vec::new();
+    for slot in affected_slots(group, old_fields, new_fields) {
+        let old = describe(old_layout, old_fields, slot);
+        let new = describe(new_layout, new_fields, slot);
+        if old != new {
+            rows.push(SlotRow { slot: slot_label(slot, namespace_start), old, new });
+        }
+    }
+    if rows.is_empty() {
+        return None;
+    }
+    let omitted = rows.len().saturating_sub(MAX_ROWS);
+    rows.truncate(MAX_ROWS);
+    Some(LayoutTable { since: since.to_owned(), rows, omitted })
+}
+
+/// The slots of the changed variables, in either layout.
+fn affected_slots(group: &[LayoutChange], old_fields: &[StorageField], new_fields: &[StorageField]) -> BTreeSet<U256> {
+    let mut slots = BTreeSet::new();
+    for change in group {
+        if let Some(index) = change.before {
+            slots.extend(slots_of(&old_fields[index]));
+        }
+        if let Some(index) = change.after {
+            slots.extend(slots_of(&new_fields[index]));
+        }
+    }
+    slots
+}
+
+/// The slot at which the earlier of the two layouts begins.
+fn first_slot(old_fields: &[StorageField], new_fields: &[StorageField]) -> Option<U256> {
+    let first_fields = old_fields.first().into_iter().chain(new_fields.first());
+    first_fields.map(|field| slot_of(field.begin)).min()
 }
 
 fn slot_of(byte: U512) -> U256 {
@@ -44,38 +64,57 @@ fn slot_of(byte: U512) -> U256 {
 
 /// The slots of a struct, or else a variable's first.
 fn slots_of(field: &StorageField) -> impl Iterator<Item = U256> {
+    let first = slot_of(field.begin);
     let count = match field.ty {
         StorageType::Struct(_) => (field.end - field.begin).div_ceil(U512::from(32)).saturating_to::<u64>(),
         _ => 1,
     };
-    (0..count.min(MAX_SLOTS)).map(|offset| slot_of(field.begin).wrapping_add(U256::from(offset)))
+    (0..count.min(MAX_SLOTS)).map(move |offset| first.wrapping_add(U256::from(offset)))
 }
 
-/// The declarations of what a slot holds: `address owner, bool paused`.
+/// `+2` for a slot of a namespace, `2` for a low slot, and the first hex digits for a hashed one.
+fn slot_label(slot: U256, namespace_start: Option<U256>) -> String {
+    if let Some(start) = namespace_start {
+        let offset = slot - start;
+        if offset.bit_len() <= 32 {
+            return format!("+{offset}");
+        }
+    }
+    if slot.bit_len() <= 32 {
+        return slot.to_string();
+    }
+    let hex = format!("{slot:#066x}");
+    format!("{hex:.10}…")
+}
+
+/// The declarations of the values in a slot: `address owner, bool paused`.
 fn describe(layout: &Layout, fields: &[StorageField], slot: U256) -> String {
-    use bellwether_evm::code::PathStep;
-    let declaration = |value: &StoredValue<'_>| {
-        let members = value.path.iter().map_while(|step| match step {
-            PathStep::Member { member, .. } => Some(*member),
-            PathStep::Index(_) | PathStep::Key { .. } => None,
-        });
-        let fields = Vec::from_iter([value.variable].into_iter().chain(members));
-        let name = Vec::from_iter(fields.iter().map(|field| field.name.as_str())).join(".");
-        format!("{} {name}", fields[fields.len() - 1].type_name)
-    };
-    let mut declarations = Vec::from_iter(layout.values_in(fields.iter(), slot).iter().map(declaration));
+    let values = layout.values_in(fields.iter(), slot);
+    let mut declarations: Vec<String> = values.iter().map(declaration).collect();
+    // The packed elements of an array all have the array's declaration.
     declarations.dedup();
     declarations.join(", ")
+}
+
+/// The type and the name of a variable or struct member: `uint64 config.fee`. The name ends at an array or a mapping.
+fn declaration(value: &StoredValue<'_>) -> String {
+    let mut innermost = value.variable;
+    let mut names = vec![innermost.name.as_str()];
+    for step in &value.path {
+        let PathStep::Member { member, .. } = *step else { break };
+        names.push(member.name.as_str());
+        innermost = member;
+    }
+    format!("{} {}", innermost.type_name, names.join("."))
 }
 
 impl Finding {
     /// For a layout change, both layouts as a Markdown table.
     pub fn layouts_as_markdown(&self) -> Option<String> {
         let LayoutTable { since, rows, omitted } = self.witness.layouts.as_ref()?;
-        let cell = |text: &str| if text.is_empty() { String::new() } else { code_span(text) };
         let mut text = format!("| Slot | In {} | Now |\n|---|---|---|\n", escape_markdown(since));
         for SlotRow { slot, old, new } in rows {
-            let _ = writeln!(text, "| {slot} | {} | {} |", cell(old), cell(new));
+            let _ = writeln!(text, "| {slot} | {} | {} |", markdown_cell(old), markdown_cell(new));
         }
         if *omitted > 0 {
             let _ = writeln!(text, "| {omitted} more | | |");
@@ -86,17 +125,24 @@ impl Finding {
     /// For a layout change, both layouts in columns of text, indented by two spaces.
     pub fn layouts_as_text(&self) -> Option<String> {
         let LayoutTable { since, rows, omitted } = self.witness.layouts.as_ref()?;
-        let head = SlotRow { slot: "slot".to_owned(), old: format!("in {since}"), new: "now".to_owned() };
-        let lines = || [&head].into_iter().chain(rows);
-        let width = |cell: fn(&SlotRow) -> &String| lines().map(|row| cell(row).chars().count()).max().unwrap_or(0);
-        let (slots, olds) = (width(|row| &row.slot), width(|row| &row.old));
+        let header = SlotRow { slot: "slot".to_owned(), old: format!("in {since}"), new: "now".to_owned() };
+        let mut lines = vec![&header];
+        lines.extend(rows);
+        let slot_width = lines.iter().map(|row| row.slot.chars().count()).max().unwrap_or(0);
+        let old_width = lines.iter().map(|row| row.old.chars().count()).max().unwrap_or(0);
+
         let mut text = String::new();
-        for SlotRow { slot, old, new } in lines() {
-            let _ = writeln!(text, "  {}", format!("{slot:slots$}  {old:olds$}  {new}").trim_end());
+        for SlotRow { slot, old, new } in lines {
+            let line = format!("{slot:slot_width$}  {old:old_width$}  {new}");
+            let _ = writeln!(text, "  {}", line.trim_end());
         }
         if *omitted > 0 {
             let _ = writeln!(text, "  and {omitted} more");
         }
         Some(text)
     }
+}
+
+fn markdown_cell(declarations: &str) -> String {
+    if declarations.is_empty() { String::new() } else { code_span(declarations) }
 }
