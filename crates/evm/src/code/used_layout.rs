@@ -17,86 +17,146 @@ pub(crate) type Compiled<'a> = (&'a Build, &'a Programs, ContractId);
 /// The old and new layouts; `None` if either is unknown. A struct that only one version uses keeps its annotated slot
 /// or is omitted, since a facet need not use all of its diamond's storage.
 pub fn upgrade_layouts(versions: [Compiled<'_>; 2]) -> Option<[Layout; 2]> {
-    let [old, new] = versions.map(|(build, _, contract)| Layout::of(build, contract));
-    let mut layouts = [old?, new?];
-    let [(old, old_words), (new, new_words)] =
-        versions.map(|(build, programs, id)| placed_storage(build, programs.get(programs.id(id, Stage::Runtime))));
-    let (mut keys, mut compared_slots) = (BTreeSet::new(), BTreeSet::new());
-    for placed in &old {
-        let Some(successor) = successor(placed, [&old, &new]) else { continue };
-        let read = |side: usize, it: &PlacedStruct| Layout::of_struct(versions[side].0, it.source, &it.name, it.slot);
-        let Some(members) = read(0, placed).zip(read(1, successor)) else { continue };
-        // A general struct of one word, such as `AddressSlot`, says nothing about a slot. Its constant is compared below.
-        let is_general = |side: usize, placed: &PlacedStruct, layout: &Layout| {
-            placed.is_passed_word
-                && layout.fields.iter().all(Field::is_value)
-                && annotation(versions[side].0, placed).is_none()
-        };
-        if is_general(1, successor, &members.1) || is_general(0, placed, &members.0) && placed.name != successor.name {
-            continue;
-        }
-        let name = annotation(versions[0].0, placed).unwrap_or(&placed.name);
+    let [old_layout, new_layout] = versions.map(|(build, _, contract)| Layout::of(build, contract));
+    let mut old_layout = old_layout?;
+    let mut new_layout = new_layout?;
+    let [old, new] = versions.map(UsedStorage::of);
+
+    let mut namespace_names = BTreeSet::new();
+    let mut compared_slots = BTreeSet::new();
+    for placed in &old.structs {
+        let Some((old_members, new_members)) = comparable_members(placed, &old, &new) else { continue };
         compared_slots.insert(placed.slot);
-        let key = if keys.insert(name) { name.to_owned() } else { format!("{name} at {:#x}", placed.slot) };
-        for (layout, members) in layouts.iter_mut().zip(<[Layout; 2]>::from(members)) {
-            layout.namespaces.insert(key.clone(), members.fields);
-            for (name, fields) in members.structs {
-                layout.structs.entry(name).or_insert(fields);
-            }
+        let name = old.annotation(placed).unwrap_or(&placed.name);
+        // One struct may be placed at several slots.
+        let is_first_use = namespace_names.insert(name);
+        let namespace = if is_first_use { name.to_owned() } else { format!("{name} at {:#x}", placed.slot) };
+        add_namespace(&mut old_layout, &namespace, old_members);
+        add_namespace(&mut new_layout, &namespace, new_members);
+    }
+
+    keep_namespaces_read_as_words(&old_layout, &mut new_layout, &new);
+
+    for old_word in &old.words {
+        if let Some(name) = &old_word.name
+            && let Some(new_word) = moved_word(old_word, &old, &new)
+            && !compared_slots.contains(&old_word.stated.slot)
+        {
+            old_layout.add_word(name, old_word.stated.slot, old_word.stated.constant);
+            new_layout.add_word(name, new_word.stated.slot, new_word.stated.constant);
         }
     }
-    keep_namespaces_read_as_words(&mut layouts, &new_words);
-    for (name, words) in moved_words(&old_words, &new_words) {
-        if compared_slots.contains(&words[0].stated.slot) {
-            continue;
-        }
-        for (layout, word) in layouts.iter_mut().zip(words) {
-            layout.add_word(name, word.stated.slot, word.stated.constant);
-        }
+    Some([old_layout, new_layout])
+}
+
+/// The storage that one version's runtime code uses at explicit slots.
+struct UsedStorage<'a> {
+    build: &'a Build,
+    structs: Vec<PlacedStruct>,
+    /// The constant slots that its assembly accesses.
+    words: Vec<RawSlot>,
+}
+
+impl<'a> UsedStorage<'a> {
+    fn of(version: Compiled<'a>) -> Self {
+        let (build, programs, contract) = version;
+        let runtime = programs.get(programs.id(contract, Stage::Runtime));
+        let (structs, words) = placed_storage(build, runtime);
+        Self { build, structs, words }
     }
-    Some(layouts)
+
+    /// The layout of a struct's members at its slot.
+    fn members(&self, placed: &PlacedStruct) -> Option<Layout> {
+        Layout::of_struct(self.build, placed.source, &placed.name, placed.slot)
+    }
+
+    /// The namespace in a struct's `@custom:storage-location`.
+    fn annotation(&self, placed: &PlacedStruct) -> Option<&'a str> {
+        let (_, declaration) = placed.declaration(self.build)?;
+        declaration.namespace.as_deref()
+    }
+
+    /// Whether a struct is a general wrapper for one word at any slot, such as OpenZeppelin's `AddressSlot`.
+    fn is_slot_wrapper(&self, placed: &PlacedStruct, members: &Layout) -> bool {
+        placed.is_passed_word && members.fields.iter().all(Field::is_value) && self.annotation(placed).is_none()
+    }
+
+    /// Whether this version places a struct of the same name at the same slot.
+    fn places(&self, other: &PlacedStruct) -> bool {
+        self.structs.iter().any(|placed| placed.name == other.name && placed.slot == other.slot)
+    }
+
+    /// The struct of this name, if it is placed exactly once.
+    fn placed_once(&self, name: &str) -> Option<&PlacedStruct> {
+        let mut placements = self.structs.iter().filter(|placed| placed.name == name);
+        let first = placements.next()?;
+        if placements.next().is_some() { None } else { Some(first) }
+    }
+
+    fn accesses_word(&self, slot: U256) -> bool {
+        self.words.iter().any(|word| word.stated.slot == slot)
+    }
+}
+
+/// The old and new members of a struct that the old version places. `None` if there is nothing to compare it with.
+fn comparable_members(placed: &PlacedStruct, old: &UsedStorage<'_>, new: &UsedStorage<'_>) -> Option<(Layout, Layout)> {
+    let successor = successor(placed, old, new)?;
+    let old_members = old.members(placed)?;
+    let new_members = new.members(successor)?;
+    // A wrapper says nothing about its slot. The slot's constant is compared instead, as a word.
+    if new.is_slot_wrapper(successor, &new_members) {
+        return None;
+    }
+    if old.is_slot_wrapper(placed, &old_members) && placed.name != successor.name {
+        return None;
+    }
+    Some((old_members, new_members))
+}
+
+/// The new version of a struct that the old version places.
+fn successor<'a>(placed: &PlacedStruct, old: &UsedStorage<'_>, new: &'a UsedStorage<'_>) -> Option<&'a PlacedStruct> {
+    let at_same_slot: Vec<&PlacedStruct> = new.structs.iter().filter(|other| other.slot == placed.slot).collect();
+    if let Some(same) = at_same_slot.iter().copied().find(|other| other.name == placed.name) {
+        return Some(same);
+    }
+    if let Some(renamed) = at_same_slot.iter().copied().find(|other| !old.places(other)) {
+        return Some(renamed);
+    }
+    // The struct may have moved. Its name identifies it only if each version places it once.
+    old.placed_once(&placed.name).and(new.placed_once(&placed.name))
+}
+
+/// Adds a struct's members as a namespace, along with the structs that they use.
+fn add_namespace(layout: &mut Layout, namespace: &str, members: Layout) {
+    layout.namespaces.insert(namespace.to_owned(), members.fields);
+    for (name, fields) in members.structs {
+        layout.structs.entry(name).or_insert(fields);
+    }
 }
 
 /// Copies to the new layout each namespace of one word that the new code accesses by its slot, without the struct.
-fn keep_namespaces_read_as_words([old, new]: &mut [Layout; 2], new_words: &[RawSlot]) {
-    for (name, fields) in &old.namespaces {
+fn keep_namespaces_read_as_words(old_layout: &Layout, new_layout: &mut Layout, new: &UsedStorage<'_>) {
+    for (name, fields) in &old_layout.namespaces {
         let [field] = &fields[..] else { continue };
-        let is_accessed = |slot: U256| U512::from(slot) << 5_usize == field.begin;
-        if field.is_value() && new_words.iter().any(|word| is_accessed(word.stated.slot)) {
+        if field.is_value() && new.words.iter().any(|word| first_byte(word.stated.slot) == field.begin) {
             let mut kept: Field = field.clone();
+            // The declaration is a location in the old build.
             kept.declaration = None;
-            new.namespaces.entry(name.clone()).or_insert_with(|| vec![kept]);
+            new_layout.namespaces.entry(name.clone()).or_insert_with(|| vec![kept]);
         }
     }
 }
 
-/// The slot constants whose value changed, unless the new code still accesses the old slot, as a migration would.
-fn moved_words<'a>(old: &'a [RawSlot], new: &'a [RawSlot]) -> impl Iterator<Item = (&'a str, [&'a RawSlot; 2])> {
-    let abandoned = old.iter().filter(|word| word.is_stored && new.iter().all(|it| it.stated.slot != word.stated.slot));
-    abandoned.filter_map(|word| {
-        let is_successor =
-            |it: &&RawSlot| it.name == word.name && old.iter().all(|known| known.stated.slot != it.stated.slot);
-        Some((word.name.as_deref()?, [word, new.iter().find(is_successor)?]))
-    })
+/// The offset of a slot in bytes, as in [`Field::begin`].
+fn first_byte(slot: U256) -> U512 {
+    U512::from(slot) << 5_usize
 }
 
-/// The new version of a placed struct: the struct at the same slot, or else the struct of the same name if each version
-/// places it only once.
-fn successor<'a>(placed: &PlacedStruct, [old, new]: [&'a [PlacedStruct]; 2]) -> Option<&'a PlacedStruct> {
-    let is_new = |it: &&PlacedStruct| old.iter().all(|known| known.name != it.name || known.slot != it.slot);
-    let mut at_slot = new.iter().filter(|it| it.slot == placed.slot);
-    let only = |all: &'a [PlacedStruct]| {
-        let mut same = all.iter().filter(|it| it.name == placed.name);
-        same.next().filter(|_| same.next().is_none())
-    };
-    at_slot
-        .clone()
-        .find(|it| it.name == placed.name)
-        .or_else(|| at_slot.find(is_new))
-        .or_else(|| only(old).and(only(new)))
-}
-
-fn annotation<'a>(build: &'a Build, placed: &PlacedStruct) -> Option<&'a str> {
-    let (_, declaration) = placed.declaration(build)?;
-    declaration.namespace.as_deref()
+/// The new version of a slot constant that the old code writes, if the constant now names a slot that was unused.
+fn moved_word<'a>(old_word: &RawSlot, old: &UsedStorage<'_>, new: &'a UsedStorage<'_>) -> Option<&'a RawSlot> {
+    // New code that still accesses the old slot may be a migration.
+    if !old_word.is_stored || new.accesses_word(old_word.stated.slot) {
+        return None;
+    }
+    new.words.iter().find(|word| word.name == old_word.name && !old.accesses_word(word.stated.slot))
 }

@@ -3,9 +3,8 @@
 use super::{
     chain::HostAccess,
     model::{Layout, Project, ToolSettings},
-    profiles::{CodeOptions, ProfileId},
-    solc::SolcChoice,
-    solc::release_of,
+    profiles::{CodeOptions, ProfileId, Restriction},
+    solc::{SolcChoice, release_of},
 };
 use foundry_compilers::artifacts::EvmVersion;
 use semver::{Version, VersionReq};
@@ -16,22 +15,43 @@ impl Project {
     /// imports. `None` if no profile meets their restrictions.
     pub(crate) fn profile_of(&self, file: &str, closure: &[&str]) -> Option<(ProfileId, Vec<VersionReq>)> {
         if let Some((profile, version)) = self.profiles.overrides.get(file) {
-            return Some((*profile, version.iter().filter(|_| self.config.solc.is_none()).cloned().collect()));
+            // A compiler in the user's settings wins over the version of a Hardhat override.
+            let requirements = match version {
+                Some(version) if self.config.solc.is_none() => vec![version.clone()],
+                _ => Vec::new(),
+            };
+            return Some((*profile, requirements));
         }
-        let restrictions = self.profiles.restrictions.iter();
-        let restrictions: Vec<_> =
-            restrictions.filter(|restriction| closure.iter().any(|name| restriction.paths.matches(name))).collect();
-        let mut profiles = std::iter::once(None).chain((0..self.profiles.additional.len()).map(Some)).map(ProfileId);
-        let profile =
-            profiles.find(|id| restrictions.iter().all(|restriction| restriction.allows(&self.options_of(*id))))?;
-        Some((profile, restrictions.iter().filter_map(|restriction| restriction.version.clone()).collect()))
+        let mut restrictions = Vec::new();
+        for restriction in &self.profiles.restrictions {
+            if closure.iter().any(|name| restriction.paths.matches(name)) {
+                restrictions.push(restriction);
+            }
+        }
+        let profile = self.first_profile_meeting(&restrictions)?;
+        let requirements = restrictions.iter().filter_map(|restriction| restriction.version.clone()).collect();
+        Some((profile, requirements))
+    }
+
+    /// Tries the main settings, and then the additional profiles in order.
+    fn first_profile_meeting(&self, restrictions: &[&Restriction]) -> Option<ProfileId> {
+        let additional = (0..self.profiles.additional.len()).map(|index| ProfileId(Some(index)));
+        std::iter::once(ProfileId::default()).chain(additional).find(|profile| {
+            let options = self.options_of(*profile);
+            restrictions.iter().all(|restriction| restriction.allows(&options))
+        })
     }
 
     /// The settings of a profile for a release of solc.
     pub(crate) fn code_options(&self, profile: ProfileId, solc: &Version) -> CodeOptions {
         let release = release_of(solc);
-        let of_release = self.profiles.by_release.get(&release).filter(|_| profile == ProfileId::default());
-        let mut options = self.options_of(profile).over(of_release.cloned().unwrap_or_default());
+        let mut options = self.options_of(profile);
+        if profile == ProfileId::default()
+            && let Some(release_options) = self.profiles.by_release.get(&release)
+        {
+            options = options.over(release_options.clone());
+        }
+        // From 0.8.20 on, solc defaults to Shanghai or later, but Hardhat 2 stays with Paris.
         if self.is_hardhat_2 && release >= Version::new(0, 8, 20) {
             options.evm_version.get_or_insert(EvmVersion::Paris);
         }
@@ -53,21 +73,25 @@ impl Project {
         self
     }
 
+    /// The settings of a profile, before any that depend on the release of solc.
     fn options_of(&self, profile: ProfileId) -> CodeOptions {
-        let main = CodeOptions {
-            evm_version: self
-                .compiler
-                .evm_version
-                .or((self.layout == Layout::Foundry).then(|| self.forge_evm_version())),
+        let Some(index) = profile.0 else { return self.main_options() };
+        let options = self.profiles.additional[index].clone();
+        // A Hardhat override replaces the main settings, while a Foundry profile inherits from them.
+        if self.layout == Layout::Hardhat { options } else { options.over(self.main_options()) }
+    }
+
+    fn main_options(&self) -> CodeOptions {
+        let evm_version = match self.compiler.evm_version {
+            None if self.layout == Layout::Foundry => Some(self.forge_evm_version()),
+            configured => configured,
+        };
+        CodeOptions {
+            evm_version,
             optimizer: self.compiler.optimizer,
             optimizer_runs: self.compiler.optimizer_runs,
             via_ir: self.compiler.via_ir.then_some(true),
             ..self.profiles.defaults.clone()
-        };
-        match profile.0.map(|at| self.profiles.additional[at].clone()) {
-            Some(own) if self.layout == Layout::Hardhat => own,
-            Some(own) => own.over(main),
-            None => main,
         }
     }
 
@@ -89,18 +113,27 @@ impl Project {
             Layout::Hardhat => Some(EvmVersion::Osaka),
             Layout::Plain => None,
         };
-        let host = self.host.clone().filter(|_| trusted);
-        tools.chain.host = host.map(|host| Arc::new(HostAccess { variables: self.environment.expanded(), ..host }));
+        tools.chain.host = match &self.host {
+            Some(host) if trusted => {
+                Some(Arc::new(HostAccess { variables: self.environment.expanded(), ..host.clone() }))
+            }
+            _ => None,
+        };
         tools
     }
 
     /// A machine-independent fingerprint of [`Self::tool_settings`]. It contains the text of `.env`, so callers must
     /// hash it.
     pub(crate) fn tool_fingerprint(&self, trusted: bool) -> String {
-        let host = self.host.as_ref().filter(|_| trusted).map(|host| {
-            let permissions = host.permissions.iter().map(|(path, read)| (self.relative(path), read));
-            (permissions.collect::<Vec<_>>(), &self.environment.dotenv)
-        });
+        let host = match &self.host {
+            Some(host) if trusted => {
+                let permissions: Vec<_> =
+                    host.permissions.iter().map(|(path, may_read)| (self.relative(path), may_read)).collect();
+                Some((permissions, &self.environment.dotenv))
+            }
+            _ => None,
+        };
+        // The settings of a trusted workspace hold absolute paths and the process's variables, so `host` stands in for them.
         format!("{:?} {host:?} {:?} {:?}", self.tool_settings(false), self.fork_config, self.extra.fork)
     }
 }

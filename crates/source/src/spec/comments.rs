@@ -1,4 +1,5 @@
-//! Finds the annotations in the comments of a source.
+//! Finds the annotations in the comments of a source, and tells them from prose that happens to contain a `#`. The
+//! grammar of a single annotation is in `parser`.
 
 use super::{
     annotation::{Annotation, AnnotationId, Kind},
@@ -10,7 +11,7 @@ use super::{
     parser::{Parsed, SyntaxError, parse},
 };
 use bellwether_syntax::{self as syntax, Span};
-use std::cell::LazyCell;
+use std::{cell::LazyCell, ops::Range};
 
 const TAG: &str = "@custom:scribble";
 /// The most annotations that are checked in one contract, and in one file. They bound solc's time.
@@ -22,43 +23,56 @@ const MAX_TOKEN: usize = 1_000;
 /// The annotations of a source, with macros expanded. A syntax error, a near miss and the first annotation of each contract
 /// that is over a limit are [`Kind::Invalid`].
 pub(crate) fn read(file: &str, text: &str, macros: &Macros<'_>) -> Vec<Annotation> {
-    let ends = LazyCell::new(|| {
-        let closing = syntax::tokens::tokens(text).into_iter().filter(|token| (token.text, token.depth) == ("}", 0));
-        Vec::from_iter(closing.map(|it| it.start as u32))
-    });
-    let (mut all, mut contract, mut first, mut is_full) = (Vec::new(), 0, 0, false);
+    // Most sources have no annotations, and need not be tokenized.
+    let contract_ends = LazyCell::new(|| top_level_closing_braces(text));
+    let mut annotations = Vec::new();
+    let mut current_contract = 0;
+    let mut contract_start = 0;
+    let mut is_full = false;
     for block in blocks(text) {
         for (span, found) in scan(&block) {
-            let owner = ends.partition_point(|end| *end < block.anchor);
-            if owner != contract {
-                (contract, first, is_full) = (owner, all.len(), false);
+            let contract = contract_ends.partition_point(|end| *end < block.anchor);
+            if contract != current_contract {
+                current_contract = contract;
+                contract_start = annotations.len();
+                is_full = false;
             }
             if is_full {
                 break;
             }
-            let (kind, message) = match found {
-                Found::Annotation(parsed) => (parsed.kind, parsed.message),
-                Found::NearMiss(miss) => (Kind::Invalid(miss.message), None),
-            };
-            let id = AnnotationId::new(file, 0);
-            for mut it in macros.expand(Annotation { id, span, anchor: block.anchor, member: None, message, kind }) {
-                is_full = all.len() - first >= MAX_PER_CONTRACT || all.len() >= MAX_PER_FILE;
+            for mut annotation in macros.expand(found.into_annotation(file, span, block.anchor)) {
+                is_full = annotations.len() - contract_start >= MAX_PER_CONTRACT || annotations.len() >= MAX_PER_FILE;
                 if is_full {
-                    let why = format!(
-                        "only the first {MAX_PER_CONTRACT} annotations of a contract and {MAX_PER_FILE} of a file are \
-                         checked; join this and the later ones with `&&`, or move them to a base contract in another file"
-                    );
-                    all.push(Annotation { kind: Kind::Invalid(why), ..it });
+                    annotation.kind = too_many();
+                    annotations.push(annotation);
                     break;
                 }
-                if it.message.take_if(|label| label.len() > MAX_TOKEN).is_some() {
-                    it.kind = too_long();
+                if annotation.message.as_ref().is_some_and(|label| label.len() > MAX_TOKEN) {
+                    annotation.message = None;
+                    annotation.kind = too_long();
                 }
-                all.push(it);
+                annotations.push(annotation);
             }
         }
     }
-    (0..=u16::MAX).zip(all).map(|(index, it)| Annotation { id: AnnotationId::new(file, index), ..it }).collect()
+    numbered(file, annotations)
+}
+
+/// The offsets at which contracts and other top-level declarations end.
+fn top_level_closing_braces(text: &str) -> Vec<u32> {
+    let mut offsets = Vec::new();
+    for token in syntax::tokens::tokens(text) {
+        if token.text == "}" && token.depth == 0 {
+            offsets.push(token.start as u32);
+        }
+    }
+    offsets
+}
+
+/// Gives each annotation its final id. An id has 16 bits for the index, so any further annotations are dropped.
+fn numbered(file: &str, annotations: Vec<Annotation>) -> Vec<Annotation> {
+    let indexed = (0..=u16::MAX).zip(annotations);
+    indexed.map(|(index, annotation)| Annotation { id: AnnotationId::new(file, index), ..annotation }).collect()
 }
 
 pub(super) enum Found {
@@ -66,57 +80,141 @@ pub(super) enum Found {
     NearMiss(NearMiss),
 }
 
+impl Found {
+    /// The id is a placeholder, since the index is known only after macros are expanded.
+    fn into_annotation(self, file: &str, span: Span, anchor: u32) -> Annotation {
+        let (kind, message) = match self {
+            Self::Annotation(parsed) => (parsed.kind, parsed.message),
+            Self::NearMiss(miss) => (Kind::Invalid(miss.message), None),
+        };
+        Annotation { id: AnnotationId::new(file, 0), span, anchor, member: None, message, kind }
+    }
+}
+
 /// The annotations and near misses of a block, in order, with their spans in the source.
 pub(super) fn scan(block: &Block<'_>) -> Vec<(Span, Found)> {
-    let mut found = Vec::new();
-    for (text, is_doc) in [(&block.documentation, true), (&block.plain, false)] {
-        let mut from = 0;
-        for (start, line) in lines(text) {
-            let (head, end) = (start + line.len() - without_tag(line).len(), start + line.len());
-            if let Some(miss) = (head >= from).then(|| NearMiss::at(block, is_doc, head..end)).flatten() {
-                from = miss.end;
-                found.push((block.span(head..from), Found::NearMiss(miss)));
-            }
-            // A second pair of slashes comments an annotation out.
-            if !is_doc || text[head..].starts_with("//") {
-                continue;
-            }
-            let mut is_quoted = false;
-            for (at, sign) in line.match_indices(['#', '`']).map(|(at, sign)| (start + at, sign)) {
-                is_quoted ^= sign == "`" && at >= from;
-                if sign == "`" || is_quoted || at < from {
-                    continue;
-                }
-                let is_first = at == head || from > start && text[from..at].trim_start().is_empty();
-                if let Some(parsed) = parsed(text, at, is_first) {
-                    from = if parsed.kind == too_long() { end } else { at + parsed.end };
-                    found.push((block.span(at..at + parsed.end), Found::Annotation(parsed)));
-                }
-            }
-        }
-    }
+    let mut found = Scanner::documentation(block).scan();
+    found.extend(Scanner::plain_comments(block).scan());
     found.sort_by_key(|(span, _)| *span);
     found
 }
 
-/// Parses the annotation at a `#`, unless the `#` is part of prose. Its end is counted from the `#`.
-fn parsed(comment: &str, start: usize, is_first: bool) -> Option<Parsed> {
-    let (before, text) = (&comment[..start], window(comment, start));
-    let word = text[1..].split(|it| !is_word(it)).next().unwrap_or_default();
-    let is_tagged = before.trim_end().ends_with(TAG);
-    if !is_tagged && (!is_keyword(word) || !is_first && !before.ends_with(char::is_whitespace)) {
-        return None;
+/// Scans either the doc comments of a block or its plain comments. Offsets are relative to the block.
+struct Scanner<'a> {
+    block: &'a Block<'a>,
+    text: &'a str,
+    is_doc: bool,
+    /// The end of the last annotation or near miss. It may be on a later line than the one being scanned.
+    consumed: usize,
+    found: Vec<(Span, Found)>,
+}
+
+impl<'a> Scanner<'a> {
+    fn documentation(block: &'a Block<'a>) -> Self {
+        Self { block, text: &block.documentation, is_doc: true, consumed: 0, found: Vec::new() }
     }
-    if tokens(text, 1).take_while(|token| !matches!(token.text, ";" | "#")).any(|token| token.text.len() > MAX_TOKEN) {
-        return Some(Parsed { kind: too_long(), message: None, end: 1 + word.len() });
+
+    fn plain_comments(block: &'a Block<'a>) -> Self {
+        Self { block, text: &block.plain, is_doc: false, consumed: 0, found: Vec::new() }
     }
-    match parse(text, 0) {
-        Ok(parsed) => Some(parsed),
-        Err(SyntaxError { message, end }) => {
-            let is_code = lines(text).next().is_some_and(|(_, line)| line.contains(['=', '<', '>', '{']));
-            (is_first || is_tagged || is_code).then_some(Parsed { kind: Kind::Invalid(message), message: None, end })
+
+    fn scan(mut self) -> Vec<(Span, Found)> {
+        let text = self.text;
+        for (start, line) in lines(text) {
+            let end = start + line.len();
+            let first_word = end - without_tag(line).len();
+            self.read_near_miss(first_word..end);
+            // A second pair of slashes comments an annotation out.
+            if self.is_doc && !text[first_word..].starts_with("//") {
+                self.read_annotations(start..end, first_word);
+            }
+        }
+        self.found
+    }
+
+    /// Records the near miss that a line starts with, unless the line continues an earlier annotation.
+    fn read_near_miss(&mut self, line: Range<usize>) {
+        let start = line.start;
+        if start < self.consumed {
+            return;
+        }
+        if let Some(miss) = NearMiss::at(self.block, self.is_doc, line) {
+            self.consumed = miss.end;
+            self.found.push((self.block.span(start..miss.end), Found::NearMiss(miss)));
         }
     }
+
+    /// Records the annotations that start on a line. A `#` between backticks is an example in prose.
+    fn read_annotations(&mut self, line: Range<usize>, first_word: usize) {
+        let text = self.text;
+        let mut is_quoted = false;
+        for (column, sign) in text[line.start..line.end].match_indices(['#', '`']) {
+            let at = line.start + column;
+            if at < self.consumed {
+                continue;
+            }
+            if sign == "`" {
+                is_quoted = !is_quoted;
+            } else if !is_quoted {
+                let follows_annotation = self.consumed > line.start && text[self.consumed..at].trim_start().is_empty();
+                self.read_annotation(at..line.end, at == first_word || follows_annotation);
+            }
+        }
+    }
+
+    /// Records the annotation at the `#` that starts `rest_of_line`, unless the `#` is part of prose. `is_first` says
+    /// that no prose comes directly before it.
+    fn read_annotation(&mut self, rest_of_line: Range<usize>, is_first: bool) {
+        let start = rest_of_line.start;
+        let before = &self.text[..start];
+        let text = window(self.text, start);
+        let word = text[1..].split(|letter| !is_word(letter)).next().unwrap_or_default();
+        let is_tagged = before.trim_end().ends_with(TAG);
+        let stands_alone = is_first || before.ends_with(char::is_whitespace);
+        let may_be_annotation = is_tagged || (is_keyword(word) && stands_alone);
+        if !may_be_annotation {
+            return;
+        }
+        if has_overlong_token(text) {
+            self.record(start, Parsed { kind: too_long(), message: None, end: 1 + word.len() });
+            // The token may hold any number of `#`, which would each be another error.
+            self.consumed = rest_of_line.end;
+            return;
+        }
+        match parse(text, 0) {
+            Ok(parsed) => self.record(start, parsed),
+            Err(SyntaxError { message, end }) => {
+                // In the middle of a sentence, as in "see #assert", a keyword that does not parse is prose.
+                if is_first || is_tagged || looks_like_code(text) {
+                    self.record(start, Parsed { kind: Kind::Invalid(message), message: None, end });
+                }
+            }
+        }
+    }
+
+    /// Records an annotation whose `#` is at `start`. `parsed.end` is counted from there.
+    fn record(&mut self, start: usize, parsed: Parsed) {
+        let end = start + parsed.end;
+        self.consumed = end;
+        self.found.push((self.block.span(start..end), Found::Annotation(parsed)));
+    }
+}
+
+/// Whether the annotation that starts a text has a token of more than [`MAX_TOKEN`] bytes.
+fn has_overlong_token(text: &str) -> bool {
+    tokens(text, 1).take_while(|token| !matches!(token.text, ";" | "#")).any(|token| token.text.len() > MAX_TOKEN)
+}
+
+/// Whether the first line of a text has a comparison or a brace.
+fn looks_like_code(text: &str) -> bool {
+    lines(text).next().is_some_and(|(_, line)| line.contains(['=', '<', '>', '{']))
+}
+
+fn too_many() -> Kind {
+    Kind::Invalid(format!(
+        "only the first {MAX_PER_CONTRACT} annotations of a contract and {MAX_PER_FILE} of a file are \
+         checked; join this and the later ones with `&&`, or move them to a base contract in another file"
+    ))
 }
 
 fn too_long() -> Kind {

@@ -3,7 +3,7 @@
 use super::{
     annotation::{Annotation, Kind, Member},
     expression::Expression,
-    parser::parse,
+    parser::{Parsed, parse},
 };
 use crate::project::{DocumentNode, Project, read_text};
 use std::cell::OnceCell;
@@ -25,6 +25,12 @@ struct MacroFile {
     document: Result<DocumentNode, String>,
 }
 
+/// The variables of a macro, and the argument that one `#macro` passes for each.
+struct Bindings<'a> {
+    variables: Vec<&'a str>,
+    arguments: &'a [String],
+}
+
 impl<'a> Macros<'a> {
     pub(crate) fn of(project: &'a Project) -> Self {
         Self { project: Some(project), files: OnceCell::new() }
@@ -38,104 +44,173 @@ impl<'a> Macros<'a> {
     /// Expands a `#macro`. Any other annotation is returned unchanged.
     pub(super) fn expand(&self, written: Annotation) -> Vec<Annotation> {
         let Kind::Macro(name, arguments) = &written.kind else { return vec![written] };
-        self.instances(&written, name, arguments)
-            .unwrap_or_else(|why| vec![Annotation { kind: Kind::Invalid(why), ..written }])
+        match self.instantiate(&written, name, arguments) {
+            Ok(annotations) => annotations,
+            Err(why) => vec![Annotation { kind: Kind::Invalid(why), ..written }],
+        }
     }
 
-    fn instances(&self, written: &Annotation, name: &str, arguments: &[String]) -> Result<Vec<Annotation>, String> {
+    /// One annotation for each property of a macro, at the location of the `#macro` that is `written`.
+    fn instantiate(&self, written: &Annotation, name: &str, arguments: &[String]) -> Result<Vec<Annotation>, String> {
         let (file, definition) = self.find(name)?;
-        let entries = |key| definition.get(key).map_or(&[][..], DocumentNode::entries);
-        let variables = Vec::from_iter(entries("variables").iter().map(|(name, _)| name.as_str()));
+        let variables: Vec<&str> =
+            section(definition, "variables").iter().map(|(variable, _)| variable.as_str()).collect();
         if variables.len() != arguments.len() {
             return Err(format!("the macro takes these variables: `{name}({})`", variables.join(", ")));
         }
-        let actual =
-            |name: &str| variables.iter().position(|variable| *variable == name).map(|at| arguments[at].clone());
-        let mut all = Vec::new();
-        for (target, properties) in entries("properties") {
-            let member = member(target, actual);
-            let parameters = member.iter().flat_map(|it| &it.parameters).flatten();
-            let renamed = |name: &str| {
-                actual(name).filter(|_| parameters.clone().all(|parameter| parameter != name)).map(Expression::Name)
-            };
+        let bindings = Bindings { variables, arguments };
+        let mut annotations = Vec::new();
+        for (target, properties) in section(definition, "properties") {
+            let member = parse_target(target, &bindings);
             for property in properties.items() {
-                let place = format!("{file}:{}", property.line.unwrap_or(1));
-                let text =
-                    property.get("prop").and_then(DocumentNode::text).map(str::trim).filter(|it| it.starts_with('#'));
-                let text = text.ok_or_else(|| format!("{place}: `prop` must be an annotation"))?;
-                let parsed = parse(text, 0).map_err(|error| format!("{place}: {}", error.message))?;
-                let kind = substituted(parsed.kind, &renamed)
-                    .ok_or_else(|| format!("{place}: a macro cannot hold this annotation"))?;
-                let message = property.get("msg").and_then(DocumentNode::text).map(str::to_owned).or(parsed.message);
-                all.push(Annotation { member: member.clone(), message, kind, ..written.clone() });
+                let location = format!("{file}:{}", property.line.unwrap_or(1));
+                let parsed = parse_property(property).map_err(|why| format!("{location}: {why}"))?;
+                let Some(kind) = substitute(parsed.kind, &|name| bindings.replacement(name, member.as_ref())) else {
+                    return Err(format!("{location}: a macro cannot hold this annotation"));
+                };
+                let label = property.get("msg").and_then(DocumentNode::text);
+                let message = label.map(str::to_owned).or(parsed.message);
+                annotations.push(Annotation { member: member.clone(), message, kind, ..written.clone() });
             }
         }
-        if all.is_empty() { Err(format!("{file}: the macro `{name}` has no `properties`")) } else { Ok(all) }
+        if annotations.is_empty() {
+            return Err(format!("{file}: the macro `{name}` has no `properties`"));
+        }
+        Ok(annotations)
     }
 
-    /// The definition of a macro with the name of its file. The project's own come before the standard ones.
+    /// The name of the file that defines a macro, and the definition.
     fn find(&self, name: &str) -> Result<(&str, &DocumentNode), String> {
-        let files = self.files.get_or_init(|| {
-            let standard = MacroFile::new("standard macros".to_owned(), Ok(STANDARD.to_owned()));
-            self.project.into_iter().flat_map(own_files).chain([standard]).collect()
-        });
-        let found = files.iter().find_map(|file| Some((file.name.as_str(), file.document.as_ref().ok()?.get(name)?)));
-        found.ok_or_else(|| {
-            let unreadable = files.iter().find_map(|file| file.document.as_ref().err());
-            let remedy = unreadable.map_or("define it in a `*.scribble.yaml` file of the project", String::as_str);
-            format!("there is no macro `{name}`; {remedy}")
-        })
+        let files = self.files.get_or_init(|| self.read_files());
+        for file in files {
+            if let Ok(document) = &file.document
+                && let Some(definition) = document.get(name)
+            {
+                return Ok((file.name.as_str(), definition));
+            }
+        }
+        // The macro may be in a file that could not be read, so that error is the better hint.
+        let remedy = match files.iter().find_map(|file| file.document.as_ref().err()) {
+            Some(error) => error.as_str(),
+            None => "define it in a `*.scribble.yaml` file of the project",
+        };
+        Err(format!("there is no macro `{name}`; {remedy}"))
+    }
+
+    /// The project's files come first, so that they can redefine a standard macro.
+    fn read_files(&self) -> Vec<MacroFile> {
+        let mut files = self.project.map(project_files).unwrap_or_default();
+        files.push(MacroFile::new("standard macros".to_owned(), Ok(STANDARD.to_owned())));
+        files
     }
 }
 
 impl MacroFile {
     fn new(name: String, text: std::io::Result<String>) -> Self {
-        let text = text.map_err(|error| format!("{name} cannot be read: {error}"));
-        let parse = |text: String| DocumentNode::from_yaml(text.trim_start_matches('\u{feff}'));
-        let document = text.and_then(|text| parse(text).map_err(|(line, why)| format!("{name}:{line}: {why}")));
+        let document = match text {
+            Ok(text) => {
+                let without_bom = text.trim_start_matches('\u{feff}');
+                DocumentNode::from_yaml(without_bom).map_err(|(line, why)| format!("{name}:{line}: {why}"))
+            }
+            Err(error) => Err(format!("{name} cannot be read: {error}")),
+        };
         Self { name, document }
     }
 }
 
-/// Links are not followed, so nothing outside the project is read.
-fn own_files(project: &Project) -> impl Iterator<Item = MacroFile> {
-    let is_own = |entry: &DirEntry| {
-        let name = entry.file_name().to_string_lossy();
-        let is_installed = name == "node_modules" || entry.depth() == 1 && ["lib", "dependencies"].contains(&&*name);
-        entry.depth() == 0 || !name.starts_with('.') && !is_installed
-    };
-    let entries = WalkDir::new(&project.root).sort_by_file_name().into_iter().filter_entry(is_own).flatten();
-    let is_macro_file = |entry: &DirEntry| {
-        let name = entry.file_name().to_string_lossy();
-        entry.file_type().is_file() && [".scribble.yaml", ".scribble.yml"].iter().any(|end| name.ends_with(end))
-    };
-    entries.filter(is_macro_file).map(|entry| MacroFile::new(project.relative(entry.path()), read_text(entry.path())))
-}
+impl Bindings<'_> {
+    /// The argument for a name, if that is a variable of the macro.
+    fn argument(&self, name: &str) -> Option<String> {
+        let index = self.variables.iter().position(|variable| *variable == name)?;
+        Some(self.arguments[index].clone())
+    }
 
-/// Reads `<contract>`, `variable` or `function(a, b)`.
-fn member(target: &str, actual: impl Fn(&str) -> Option<String>) -> Option<Member> {
-    match target.split_once('(') {
-        None if target == "<contract>" => None,
-        None => Some(Member { name: actual(target).unwrap_or_else(|| target.to_owned()), parameters: None }),
-        Some((name, parameters)) => {
-            let names = parameters.trim_end_matches(')').split(',').filter_map(|it| it.split_whitespace().last());
-            Some(Member { name: name.trim().to_owned(), parameters: Some(names.map(str::to_owned).collect()) })
+    /// The replacement for a name in a property of `member`. A function's parameters shadow the macro's variables.
+    fn replacement(&self, name: &str, member: Option<&Member>) -> Option<Expression> {
+        let parameters = member.and_then(|member| member.parameters.as_deref()).unwrap_or_default();
+        if parameters.iter().any(|parameter| parameter == name) {
+            return None;
         }
+        self.argument(name).map(Expression::Name)
     }
 }
 
-fn substituted(kind: Kind, renamed: &dyn Fn(&str) -> Option<Expression>) -> Option<Kind> {
+/// The macro files of a project. Links are not followed, so nothing outside the project is read.
+fn project_files(project: &Project) -> Vec<MacroFile> {
+    let walk = WalkDir::new(&project.root).sort_by_file_name().into_iter();
+    let mut files = Vec::new();
+    for entry in walk.filter_entry(is_searched).flatten() {
+        if is_macro_file(&entry) {
+            files.push(MacroFile::new(project.relative(entry.path()), read_text(entry.path())));
+        }
+    }
+    files
+}
+
+/// Hidden files and installed dependencies are skipped. The root is searched whatever its name.
+fn is_searched(entry: &DirEntry) -> bool {
+    if entry.depth() == 0 {
+        return true;
+    }
+    let name = entry.file_name().to_string_lossy();
+    let is_dependency = name == "node_modules" || (entry.depth() == 1 && (name == "lib" || name == "dependencies"));
+    !name.starts_with('.') && !is_dependency
+}
+
+fn is_macro_file(entry: &DirEntry) -> bool {
+    let name = entry.file_name().to_string_lossy();
+    entry.file_type().is_file() && (name.ends_with(".scribble.yaml") || name.ends_with(".scribble.yml"))
+}
+
+/// The entries under a key of a macro's definition; none if the key is missing.
+fn section<'a>(definition: &'a DocumentNode, key: &str) -> &'a [(String, DocumentNode)] {
+    definition.get(key).map(DocumentNode::entries).unwrap_or_default()
+}
+
+/// Parses a key of `properties`: `variable`, `function(a, b)`, or `<contract>`, which is no member.
+fn parse_target(target: &str, bindings: &Bindings<'_>) -> Option<Member> {
+    if target == "<contract>" {
+        return None;
+    }
+    let Some((function, parameter_list)) = target.split_once('(') else {
+        let name = bindings.argument(target).unwrap_or_else(|| target.to_owned());
+        return Some(Member { name, parameters: None });
+    };
+    let mut parameters = Vec::new();
+    for declaration in parameter_list.trim_end_matches(')').split(',') {
+        // A type may come before the name.
+        if let Some(name) = declaration.split_whitespace().last() {
+            parameters.push(name.to_owned());
+        }
+    }
+    Some(Member { name: function.trim().to_owned(), parameters: Some(parameters) })
+}
+
+/// Parses the annotation under a property's `prop`.
+fn parse_property(property: &DocumentNode) -> Result<Parsed, String> {
+    let text = property.get("prop").and_then(DocumentNode::text).unwrap_or_default().trim();
+    if !text.starts_with('#') {
+        return Err("`prop` must be an annotation".to_owned());
+    }
+    parse(text, 0).map_err(|error| error.message)
+}
+
+/// Replaces names in the expressions of an annotation. `None` if a macro cannot hold this kind of annotation.
+fn substitute(kind: Kind, replacement: &dyn Fn(&str) -> Option<Expression>) -> Option<Kind> {
     Some(match kind {
-        Kind::Invariant(it) => Kind::Invariant(it.substituted(renamed)),
-        Kind::IfSucceeds(it) => Kind::IfSucceeds(it.substituted(renamed)),
-        Kind::IfUpdated(it) => Kind::IfUpdated(it.substituted(renamed)),
-        Kind::IfAssigned(path, it) => Kind::IfAssigned(path, it.substituted(renamed)),
-        Kind::Outcome(ending, it) => Kind::Outcome(ending, it.substituted(renamed)),
-        Kind::Require(it) => Kind::Require(it.substituted(renamed)),
-        Kind::Try(all) => Kind::Try(all.iter().map(|it| it.substituted(renamed)).collect()),
-        Kind::Const { name, ty, value } => Kind::Const { name, ty, value: value.substituted(renamed) },
+        Kind::Invariant(condition) => Kind::Invariant(condition.substituted(replacement)),
+        Kind::IfSucceeds(condition) => Kind::IfSucceeds(condition.substituted(replacement)),
+        Kind::IfUpdated(condition) => Kind::IfUpdated(condition.substituted(replacement)),
+        Kind::IfAssigned(path, condition) => Kind::IfAssigned(path, condition.substituted(replacement)),
+        Kind::Outcome(keyword, condition) => Kind::Outcome(keyword, condition.substituted(replacement)),
+        Kind::Require(condition) => Kind::Require(condition.substituted(replacement)),
+        Kind::Try(hints) => Kind::Try(hints.iter().map(|hint| hint.substituted(replacement)).collect()),
+        Kind::Const { name, ty, value } => Kind::Const { name, ty, value: value.substituted(replacement) },
         Kind::Define { name, parameters, returns, body } => {
-            let body = body.substituted(&|it| renamed(it).filter(|_| parameters.iter().all(|(_, name)| name != it)));
+            let body = body.substituted(&|used| {
+                let is_shadowed = parameters.iter().any(|(_, parameter)| parameter == used);
+                if is_shadowed { None } else { replacement(used) }
+            });
             Kind::Define { name, parameters, returns, body }
         }
         Kind::Assert(_) | Kind::Let(..) | Kind::Macro(..) | Kind::Invalid(_) => return None,

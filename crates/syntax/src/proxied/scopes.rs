@@ -2,11 +2,16 @@
 
 use super::brackets::{Tokens, group, items, skip, text, until};
 use crate::tokens::Token;
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, path::Path};
 
 /// OpenZeppelin's contracts that take an implementation first. A build lacks them if only scripts import them.
 const KNOWN_PROXIES: [&str; 5] =
     ["ERC1967Proxy", "TransparentUpgradeableProxy", "AdminUpgradeabilityProxy", "UpgradeableBeacon", "BeaconProxy"];
+
+/// Parts of a parameter's name that mark it as the implementation.
+const IMPLEMENTATION_WORDS: [&str; 3] = ["impl", "logic", "beacon"];
+/// Parts of a parameter's name that mark it as some other address.
+const OTHER_ADDRESS_WORDS: [&str; 5] = ["admin", "owner", "gov", "registry", "manager"];
 
 /// An index of [`Scopes::list`].
 pub(super) type ScopeId = usize;
@@ -58,49 +63,43 @@ impl<'a> Scopes<'a> {
         tokens: &'a [Vec<Token<'a>>],
         proxies: &BTreeMap<&'a str, Vec<(&str, &str)>>,
     ) -> Self {
-        let imports = Vec::from_iter(paths.iter().zip(tokens).map(|(path, tokens)| imports(path, tokens, paths)));
-        let (mut list, mut contracts) = (Vec::new(), Vec::new());
-        for (id, (&name, tokens)) in paths.iter().zip(tokens).enumerate() {
-            let aliases = tokens
-                .windows(3)
-                .filter(|window| window[1].text == "as")
-                .map(|window| (window[2].text, window[0].text))
-                .collect();
-            let (visible, is_javascript) = (closure(id, |file| imports[file].clone()), !name.ends_with(".sol"));
-            let file = Scope { file: Some(id), name, is_javascript, visible, aliases, tokens, ..Scope::default() };
-            list.push(file.with_members(&mut contracts));
+        let mut list = files_and_contracts(paths, tokens);
+        for (&name, parameters) in proxies {
+            list.push(Scope::dependency_proxy(name, implementation_parameter(parameters)));
         }
-        list.append(&mut contracts);
-        let compiled = proxies.iter().map(|(name, parameters)| (*name, implementation(parameters)));
-        for (name, implementation) in compiled.chain(KNOWN_PROXIES.map(|name| (name, Some(0)))) {
-            list.push(Scope { name, is_proxy: true, implementation, ..Scope::default() });
+        for name in KNOWN_PROXIES {
+            list.push(Scope::dependency_proxy(name, Some(0)));
         }
-        let starts = tokens.iter().flat_map(|file| (0..file.len()).map(|at| &file[at..]));
-        let structs = starts
-            .filter(|start| start[0].text == "struct")
-            .map(|start| (text(start, 1), group(skip(start, 2)).0))
-            .collect();
-        let mut this = Self { list, contracts: BTreeMap::new(), structs };
-        for (id, scope) in this.list.iter().enumerate().skip(paths.len()) {
-            this.contracts.entry(scope.name).or_default().push(id);
+
+        let first_contract = paths.len();
+        let mut contracts: BTreeMap<&'a str, Vec<ScopeId>> = BTreeMap::new();
+        for (id, scope) in list.iter().enumerate().skip(first_contract) {
+            contracts.entry(scope.name).or_default().push(id);
         }
-        for id in 0..this.list.len() {
-            let bases =
-                |id: ScopeId| this.list[id].bases.iter().rev().filter_map(|base| this.contract(id, base)).collect();
-            this.list[id].lineage = closure(id, bases);
-            if id >= paths.len() && this.list[id].file.is_some() {
-                this.classify(id, proxies.contains_key(this.list[id].name));
+
+        let mut scopes = Self { list, contracts, structs: struct_bodies(tokens) };
+        for id in 0..scopes.list.len() {
+            let lineage = reachable(id, |derived| scopes.direct_bases(derived));
+            scopes.list[id].lineage = lineage;
+            if id >= first_contract && scopes.list[id].file.is_some() {
+                let is_compiled_proxy = proxies.contains_key(scopes.list[id].name);
+                scopes.classify(id, is_compiled_proxy);
             }
         }
-        this
+        scopes
     }
 
-    /// The contract that an identifier names in a scope.
+    /// The contract that an identifier names in a scope: the one in the nearest visible file, or else a dependency's proxy.
     pub(super) fn contract(&self, from: ScopeId, name: &str) -> Option<ScopeId> {
         let file = &self.list[self.list[from].file?];
-        let named = self.contracts.get(file.aliases.get(name).copied().unwrap_or(name))?;
-        let mut files = file.visible.iter().copied().map(Some).chain([None]);
-        files.find_map(|file| named.iter().copied().find(|id| self.list[*id].file == file))
+        let declared_name = file.aliases.get(name).copied().unwrap_or(name);
+        let candidates = self.contracts.get(declared_name)?;
+        for &visible in &file.visible {
+            if let Some(contract) = self.declared_in(Some(visible), candidates) {
+                return Some(contract);
+            }
+        }
+        self.declared_in(None, candidates)
     }
 
     /// The names of a struct's members.
@@ -110,50 +109,78 @@ impl<'a> Scopes<'a> {
 
     /// The only contract that fits `Box`, `Box.sol`, `src/A.sol:Box` or `out/A.sol/Box.json`.
     pub(super) fn artifact(&self, artifact: &str) -> Option<ScopeId> {
-        let (path, name) = match (artifact.strip_suffix(".json"), artifact.strip_suffix(".sol")) {
-            (Some(path), _) => (path.rsplit('/').nth(1)?, path.rsplit('/').next()?),
-            (_, Some(path)) => (artifact, path.rsplit('/').next()?),
-            _ => artifact.split_once(':').unwrap_or(("", artifact)),
-        };
-        let named = self.contracts.get(name)?.iter().copied();
-        let is_at_path = |file: ScopeId| std::path::Path::new(self.list[file].name).ends_with(path);
-        match Vec::from_iter(named.clone().filter(|id| self.list[*id].file.is_some_and(is_at_path)))[..] {
-            [] => named.into_iter().find(|id| self.list[*id].file.is_none()),
+        let (path, name) = split_artifact(artifact)?;
+        let candidates = self.contracts.get(name)?;
+        let mut at_path = Vec::new();
+        for &id in candidates {
+            if let Some(file) = self.list[id].file
+                && Path::new(self.list[file].name).ends_with(path)
+            {
+                at_path.push(id);
+            }
+        }
+        match at_path[..] {
+            [] => self.declared_in(None, candidates),
             [only] => Some(only),
             _ => None,
         }
     }
 
-    /// Decides whether a contract is a proxy or a beacon.
+    /// The first of the candidates that a file declares. The file `None` stands for the dependencies.
+    fn declared_in(&self, file: Option<ScopeId>, candidates: &[ScopeId]) -> Option<ScopeId> {
+        candidates.iter().copied().find(|id| self.list[*id].file == file)
+    }
+
+    /// The known bases that a contract lists. Solidity lists the most derived one last, so the order is reversed.
+    fn direct_bases(&self, id: ScopeId) -> Vec<ScopeId> {
+        self.list[id].bases.iter().rev().filter_map(|base| self.contract(id, base)).collect()
+    }
+
+    /// Decides whether a contract is a proxy, and which constructor parameter is the implementation of a proxy or a beacon.
     fn classify(&mut self, id: ScopeId, is_compiled_proxy: bool) {
-        let lineage = || self.list[id].lineage.iter().map(|id| &self.list[*id]);
-        let has = |word| lineage().any(|scope| scope.tokens.iter().any(|token| token.text == word));
         let is_proxy = is_compiled_proxy
-            || lineage().any(|scope| scope.file.is_none() || scope.bases.contains(&"Proxy"))
-            || has("fallback") && has("delegatecall");
-        let constructor = self.list[id].functions.iter().find(|function| function.name == "constructor");
-        let parameter = constructor.filter(|_| is_proxy || has("implementation"));
-        self.list[id].implementation = parameter.and_then(|parameter| implementation(&parameter.parameters));
-        self.list[id].is_proxy = is_proxy;
+            || self.inherits_proxy(id)
+            || (self.mentions(id, "fallback") && self.mentions(id, "delegatecall"));
+        // A beacon does not delegate, but it has an `implementation`.
+        let has_implementation = is_proxy || self.mentions(id, "implementation");
+        let contract = &mut self.list[id];
+        contract.is_proxy = is_proxy;
+        let constructor = contract.functions.iter().find(|function| function.name == "constructor");
+        contract.implementation = match constructor {
+            Some(constructor) if has_implementation => implementation_parameter(&constructor.parameters),
+            _ => None,
+        };
+    }
+
+    /// Whether a contract inherits from a dependency's proxy, or from a contract named `Proxy`.
+    fn inherits_proxy(&self, id: ScopeId) -> bool {
+        self.list[id].lineage.iter().any(|&ancestor| {
+            let scope = &self.list[ancestor];
+            scope.file.is_none() || scope.bases.contains(&"Proxy")
+        })
+    }
+
+    /// Whether a word occurs in a contract or in one of its bases.
+    fn mentions(&self, id: ScopeId, word: &str) -> bool {
+        self.list[id].lineage.iter().any(|&ancestor| self.list[ancestor].tokens.iter().any(|token| token.text == word))
     }
 }
 
 impl<'a> Scope<'a> {
-    /// Splits the tokens into functions, contracts and statements.
-    fn with_members(mut self, contracts: &mut Vec<Self>) -> Self {
-        let (mut rest, mut at) = (self.tokens, 0);
+    /// A proxy whose source is not among the files.
+    fn dependency_proxy(name: &'a str, implementation: Option<usize>) -> Self {
+        Self { name, is_proxy: true, implementation, ..Self::default() }
+    }
+
+    /// Splits the tokens into functions, statements and contracts. The contracts are added to `contracts`.
+    fn read_members(&mut self, contracts: &mut Vec<Self>) {
+        let mut rest = self.tokens;
+        let mut at = 0;
         while at < rest.len() {
             let here = &rest[at..];
-            let after = if matches!(here[0].text, "contract" | "library") && here[0].depth == 0 && !self.is_javascript {
-                let (head, body) = until(here, &["{"]);
-                let bases = items(skip(head, 3)).into_iter().map(|base| text(base, 0)).collect();
-                let (tokens, after) = group(body);
-                if text(body, 0) == "{" {
-                    let contract = Self { file: self.file, name: text(head, 1), bases, tokens, ..Self::default() };
-                    contracts.push(contract.with_members(&mut Vec::new()));
-                }
-                after
-            } else if let Some((function, after)) = self.function(here) {
+            let after_member = if self.starts_contract(&here[0]) {
+                self.read_contract(here, contracts)
+            } else if let Some((function, after)) = self.parse_function(here) {
                 self.functions.push(function);
                 after
             } else {
@@ -161,77 +188,219 @@ impl<'a> Scope<'a> {
                 continue;
             };
             self.statements.push(&rest[..at]);
-            (rest, at) = (after, 0);
+            rest = after_member;
+            at = 0;
         }
         self.statements.push(rest);
-        self
     }
 
-    /// The named function that these tokens start with, and the tokens after its body.
-    fn function(&self, tokens: Tokens<'a>) -> Option<(Function<'a>, Tokens<'a>)> {
-        let (name, open) = match [0, 2, 3].map(|at| text(tokens, at)) {
-            [name @ "constructor", ..] => (name, 1),
-            ["function" | "modifier", "(", _] => (text(tokens, 1), 2),
-            ["const", "=", "async"] => (text(tokens, 1), 4),
+    fn starts_contract(&self, token: &Token<'_>) -> bool {
+        matches!(token.text, "contract" | "library") && token.depth == 0 && !self.is_javascript
+    }
+
+    /// Adds the contract that these tokens start with to `contracts`, and returns the tokens after its body.
+    fn read_contract(&self, tokens: Tokens<'a>, contracts: &mut Vec<Self>) -> Tokens<'a> {
+        let (header, rest) = until(tokens, &["{"]);
+        let (body, after) = group(rest);
+        if text(rest, 0) == "{" {
+            // The bases follow the three tokens `contract Name is`.
+            let bases = items(skip(header, 3)).into_iter().map(|base| text(base, 0)).collect();
+            let mut contract = Self { file: self.file, name: text(header, 1), bases, tokens: body, ..Self::default() };
+            contract.read_members(&mut Vec::new());
+            contracts.push(contract);
+        }
+        after
+    }
+
+    /// The named function that these tokens start with, and the tokens after its body. `None` if it has no body.
+    fn parse_function(&self, tokens: Tokens<'a>) -> Option<(Function<'a>, Tokens<'a>)> {
+        let (name, rest) = match text(tokens, 0) {
+            "constructor" => ("constructor", skip(tokens, 1)),
+            "function" | "modifier" => (text(tokens, 1), skip(tokens, 2)),
+            // JavaScript's `const name = async (…) => {…}`.
+            "const" if text(tokens, 2) == "=" && text(tokens, 3) == "async" => (text(tokens, 1), skip(tokens, 4)),
             _ => return None,
         };
-        let (parameters, rest) = (text(tokens, open) == "(").then(|| group(skip(tokens, open)))?;
-        let (head, rest) = until(rest, &["{", ";"]);
-        let (body, rest) = (text(rest, 0) == "{").then(|| group(rest))?;
-        let declared = |it: Tokens<'a>| text(it, if self.is_javascript { 0 } else { it.len().saturating_sub(1) });
-        let parameters = items(parameters).into_iter().map(|item| (text(item, 0), declared(item))).collect();
-        let results = items(group(skip(until(head, &["returns"]).1, 1)).0).into_iter().map(declared).collect();
-        let is_internal = head.iter().any(|token| matches!(token.text, "internal" | "private"));
-        Some((Function { name, parameters, results, is_internal, body }, rest))
+        if text(rest, 0) != "(" {
+            return None;
+        }
+        let (parameter_list, rest) = group(rest);
+        let (attributes, rest) = until(rest, &["{", ";"]);
+        if text(rest, 0) != "{" {
+            return None;
+        }
+        let (body, after) = group(rest);
+
+        let mut parameters = Vec::new();
+        for parameter in items(parameter_list) {
+            parameters.push((text(parameter, 0), self.declared_name(parameter)));
+        }
+        let (_, returns_clause) = until(attributes, &["returns"]);
+        let (result_list, _) = group(skip(returns_clause, 1));
+        let results = items(result_list).into_iter().map(|result| self.declared_name(result)).collect();
+        let is_internal = attributes.iter().any(|token| matches!(token.text, "internal" | "private"));
+        Some((Function { name, parameters, results, is_internal, body }, after))
     }
+
+    /// The name in a parameter's declaration: first in TypeScript's `name: Type`, last in Solidity's `Type name`.
+    fn declared_name(&self, declaration: Tokens<'a>) -> &'a str {
+        let at = if self.is_javascript { 0 } else { declaration.len().saturating_sub(1) };
+        text(declaration, at)
+    }
+}
+
+/// A scope for each file, followed by one for each contract of these files.
+fn files_and_contracts<'a>(paths: &[&'a str], tokens: &'a [Vec<Token<'a>>]) -> Vec<Scope<'a>> {
+    let mut imports = Vec::new();
+    for (path, file_tokens) in paths.iter().zip(tokens) {
+        imports.push(imported_files(path, file_tokens, paths));
+    }
+    let mut scopes = Vec::new();
+    let mut contracts = Vec::new();
+    for (id, (&path, file_tokens)) in paths.iter().zip(tokens).enumerate() {
+        let mut file = Scope {
+            file: Some(id),
+            name: path,
+            is_javascript: !path.ends_with(".sol"),
+            visible: reachable(id, |importer| imports[importer].clone()),
+            aliases: import_aliases(file_tokens),
+            tokens: file_tokens,
+            ..Scope::default()
+        };
+        file.read_members(&mut contracts);
+        scopes.push(file);
+    }
+    scopes.append(&mut contracts);
+    scopes
+}
+
+/// Maps `Alias` to `Name` for each `Name as Alias`.
+fn import_aliases<'a>(tokens: Tokens<'a>) -> BTreeMap<&'a str, &'a str> {
+    let mut aliases = BTreeMap::new();
+    for window in tokens.windows(3) {
+        if window[1].text == "as" {
+            aliases.insert(window[2].text, window[0].text);
+        }
+    }
+    aliases
+}
+
+/// The body of each struct, by name. Of several structs with one name, the last is kept.
+fn struct_bodies<'a>(files: &'a [Vec<Token<'a>>]) -> BTreeMap<&'a str, Tokens<'a>> {
+    let mut bodies = BTreeMap::new();
+    for tokens in files {
+        for (at, token) in tokens.iter().enumerate() {
+            if token.text == "struct" {
+                let (body, _) = group(skip(tokens, at + 2));
+                bodies.insert(text(tokens, at + 1), body);
+            }
+        }
+    }
+    bodies
+}
+
+/// Splits an artifact's name into the end of its source's path, which may be empty, and its contract's name.
+fn split_artifact(artifact: &str) -> Option<(&str, &str)> {
+    if let Some(stem) = artifact.strip_suffix(".json") {
+        let mut components = stem.rsplit('/');
+        let contract = components.next()?;
+        let source = components.next()?;
+        return Some((source, contract));
+    }
+    if let Some(stem) = artifact.strip_suffix(".sol") {
+        let contract = stem.rsplit('/').next()?;
+        return Some((artifact, contract));
+    }
+    Some(artifact.split_once(':').unwrap_or(("", artifact)))
 }
 
 /// Which constructor parameter is the implementation: the first address, unless the names say otherwise.
-fn implementation(parameters: &[(&str, &str)]) -> Option<usize> {
-    let is_address = |at: &usize| parameters[*at].0 == "address" || parameters[*at].0.starts_with(char::is_uppercase);
-    let is = |at: usize, words: &[&str]| words.iter().any(|word| parameters[at].1.to_lowercase().contains(word));
-    let mut addresses = (0..parameters.len()).filter(is_address);
-    let named = addresses.clone().find(|at| is(*at, &["impl", "logic", "beacon"]));
-    named.or_else(|| addresses.find(|at| !is(*at, &["admin", "owner", "gov", "registry", "manager"])))
+fn implementation_parameter(parameters: &[(&str, &str)]) -> Option<usize> {
+    let named = parameters.iter().position(|(ty, name)| is_address(ty) && contains_any(name, &IMPLEMENTATION_WORDS));
+    if named.is_some() {
+        return named;
+    }
+    parameters.iter().position(|(ty, name)| is_address(ty) && !contains_any(name, &OTHER_ADDRESS_WORDS))
 }
 
-/// The files that a file imports. A remapped path is matched by what follows its prefix.
-fn imports(from: &str, tokens: Tokens<'_>, paths: &[&str]) -> Vec<ScopeId> {
-    let resolve = |token: &Token<'_>| {
-        let path = token.text.trim_matches(['"', '\'']);
-        let mut parts = if path.starts_with('.') { Vec::from_iter(from.split('/')) } else { Vec::new() };
-        parts.pop();
-        for part in path.split('/') {
-            match part {
-                "." => {}
-                ".." => parts.truncate(parts.len().saturating_sub(1)),
-                _ => parts.push(part),
-            }
-        }
-        let find = |end| paths.binary_search(&(parts.join("/") + end).as_str()).ok();
-        ["", ".ts", ".js"].into_iter().find_map(find).or_else(|| {
-            let end = &path[path.find('/').filter(|_| !path.starts_with('.'))?..];
-            (0..paths.len()).filter(|at| paths[*at].ends_with(end)).min_by_key(|at| paths[*at].len())
-        })
-    };
-    let paths = (0..tokens.len()).filter_map(|at| match tokens[at].text {
-        "import" | "from" => tokens.get(at + 1),
-        "require" => tokens.get(at + 2),
-        _ => None,
-    });
-    paths.filter(|token| token.is_string()).filter_map(resolve).collect()
+/// A capitalized type is taken for a contract or an interface.
+fn is_address(ty: &str) -> bool {
+    ty == "address" || ty.starts_with(char::is_uppercase)
 }
 
-/// The scopes that `next` reaches from one, breadth first.
-fn closure(start: ScopeId, next: impl Fn(ScopeId) -> Vec<ScopeId>) -> Vec<ScopeId> {
-    let (mut found, mut at) = (vec![start], 0);
-    while let Some(&id) = found.get(at) {
-        for other in next(id) {
-            if !found.contains(&other) {
-                found.push(other);
+/// Whether a name contains one of these lowercase words, in any case.
+fn contains_any(name: &str, words: &[&str]) -> bool {
+    let name = name.to_lowercase();
+    words.iter().any(|word| name.contains(word))
+}
+
+/// The files among `paths` that a file imports, in Solidity or JavaScript.
+fn imported_files(importer: &str, tokens: Tokens<'_>, paths: &[&str]) -> Vec<ScopeId> {
+    let mut files = Vec::new();
+    for (at, token) in tokens.iter().enumerate() {
+        let operand = match token.text {
+            "import" | "from" => tokens.get(at + 1),
+            "require" => tokens.get(at + 2),
+            _ => None,
+        };
+        if let Some(literal) = operand
+            && literal.is_string()
+        {
+            files.extend(resolve_import(importer, literal.text.trim_matches(['"', '\'']), paths));
+        }
+    }
+    files
+}
+
+/// The file among the sorted `paths` that an import names.
+fn resolve_import(importer: &str, import: &str, paths: &[&str]) -> Option<ScopeId> {
+    let normalized = normalize_import(importer, import);
+    // JavaScript imports may omit the extension.
+    for extension in ["", ".ts", ".js"] {
+        let path = format!("{normalized}{extension}");
+        if let Ok(file) = paths.binary_search(&path.as_str()) {
+            return Some(file);
+        }
+    }
+    if import.starts_with('.') {
+        return None;
+    }
+    // The remappings are not known here, so take the shortest path that ends with what follows the import's prefix.
+    let suffix = &import[import.find('/')?..];
+    (0..paths.len()).filter(|file| paths[*file].ends_with(suffix)).min_by_key(|file| paths[*file].len())
+}
+
+/// The path of an import from the project's root, without `.` and `..`.
+fn normalize_import(importer: &str, import: &str) -> String {
+    let mut components: Vec<&str> = Vec::new();
+    if import.starts_with('.') {
+        // A relative import starts in the importer's folder.
+        components.extend(importer.split('/'));
+        components.pop();
+    }
+    for component in import.split('/') {
+        match component {
+            "." => {}
+            ".." => {
+                components.pop();
+            }
+            _ => components.push(component),
+        }
+    }
+    components.join("/")
+}
+
+/// `start` and the scopes that are reachable from it, breadth first.
+fn reachable(start: ScopeId, successors: impl Fn(ScopeId) -> Vec<ScopeId>) -> Vec<ScopeId> {
+    let mut found = vec![start];
+    let mut visited = 0;
+    while let Some(&id) = found.get(visited) {
+        for successor in successors(id) {
+            if !found.contains(&successor) {
+                found.push(successor);
             }
         }
-        at += 1;
+        visited += 1;
     }
     found
 }

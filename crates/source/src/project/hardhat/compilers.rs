@@ -7,8 +7,9 @@ use crate::project::{
     profiles::{CodeOptions, CompilerProfiles, ProfileId},
     solc::SolcChoice,
 };
-use semver::Version;
+use semver::{Version, VersionReq};
 
+/// The compiler entries of a configuration. Each is a version string, or a table with `version` and `settings`.
 pub(super) struct Compilers<'a> {
     listed: &'a [DocumentNode],
     overrides: &'a [(String, DocumentNode)],
@@ -20,68 +21,107 @@ impl<'a> Compilers<'a> {
     pub(super) fn of(solidity: &'a DocumentNode) -> Self {
         // Hardhat 3 has build profiles, of which `default` is built by default.
         let solidity = solidity.at("profiles.default").unwrap_or(solidity);
-        let (compilers, overrides) = (solidity.get("compilers").unwrap_or(solidity), solidity.get("overrides"));
+        // `solidity` is either a single compiler or a table with `compilers`.
+        let compilers = solidity.get("compilers").unwrap_or(solidity);
+        let listed = match &compilers.value {
+            Value::List(items) => items.as_slice(),
+            _ => std::slice::from_ref(compilers),
+        };
+        let overrides = solidity.get("overrides");
         Self {
-            listed: if let Value::List(items) = &compilers.value { items } else { std::slice::from_ref(compilers) },
+            listed,
             overrides: overrides.map(DocumentNode::entries).unwrap_or_default(),
             has_computed_overrides: overrides.is_some_and(|overrides| !matches!(overrides.value, Value::Table(_))),
         }
     }
 
+    /// The listed compilers, and then those of the overrides.
     pub(super) fn all(&self) -> impl Iterator<Item = &'a DocumentNode> {
         self.listed.iter().chain(self.overrides.iter().map(|(_, compiler)| compiler))
     }
 
     /// The versions that are not exact releases, and the compilers without a version.
     pub(super) fn without_version(&self) -> impl Iterator<Item = &'a DocumentNode> {
-        self.all().filter(|compiler| version(compiler).is_none()).map(|it| it.get("version").unwrap_or(it))
+        self.all().filter(|compiler| release(compiler).is_none()).map(version_node)
     }
 
     /// The settings that all compilers share, and the profiles for those that differ.
     pub(super) fn settings(&self) -> (CompilerConfig, CompilerProfiles) {
-        let pinned = shared(self.all().map(version)).filter(|_| !self.has_computed_overrides);
-        let each = || self.listed.iter().map(options);
-        let config = CompilerConfig {
-            listed: self.listed.iter().filter(|_| pinned.is_none()).filter_map(version).collect(),
+        let config = self.shared_config();
+        let profiles = self.profiles(&config);
+        (config, profiles)
+    }
+
+    fn shared_config(&self) -> CompilerConfig {
+        let pinned = if self.has_computed_overrides { None } else { unanimous(self.all().map(release)) };
+        let listed = if pinned.is_some() { Vec::new() } else { self.listed.iter().filter_map(release).collect() };
+        let listed_options: Vec<CodeOptions> = self.listed.iter().map(code_options).collect();
+        CompilerConfig {
             solc: pinned.map(SolcChoice::Version),
-            evm_version: shared(each().map(|it| it.evm_version)),
-            optimizer: shared(each().map(|it| it.optimizer)),
-            optimizer_runs: shared(each().map(|it| it.optimizer_runs)),
-            via_ir: shared(each().map(|it| it.via_ir)).unwrap_or(false),
-        };
+            listed,
+            evm_version: unanimous(listed_options.iter().map(|options| options.evm_version)),
+            optimizer: unanimous(listed_options.iter().map(|options| options.optimizer)),
+            optimizer_runs: unanimous(listed_options.iter().map(|options| options.optimizer_runs)),
+            via_ir: unanimous(listed_options.iter().map(|options| options.via_ir)).unwrap_or(false),
+        }
+    }
+
+    /// The settings of each listed release, and a profile for each override.
+    fn profiles(&self, shared: &CompilerConfig) -> CompilerProfiles {
         let mut profiles = CompilerProfiles::default();
-        for (release, mut options) in self.listed.iter().filter_map(|it| Some((version(it)?, options(it)))) {
-            // Keep a shared `viaIR` only in `config`, so that turning it off there affects all compilers.
-            options.via_ir.take_if(|_| config.via_ir);
-            profiles.by_release.entry(release).or_insert(options);
+        for compiler in self.listed {
+            let Some(version) = release(compiler) else { continue };
+            let mut options = code_options(compiler);
+            // Keep a shared `viaIR` only in the shared settings, so that turning it off there affects all compilers.
+            if shared.via_ir {
+                options.via_ir = None;
+            }
+            profiles.by_release.entry(version).or_insert(options);
         }
         for (file, compiler) in self.overrides {
-            let exactly = version(compiler).and_then(|release| format!("={release}").parse().ok());
-            profiles.overrides.insert(file.clone(), (ProfileId(Some(profiles.additional.len())), exactly));
-            profiles.additional.push(options(compiler));
+            let profile = ProfileId(Some(profiles.additional.len()));
+            let requirement = release(compiler).and_then(|version| VersionReq::parse(&format!("={version}")).ok());
+            profiles.overrides.insert(file.clone(), (profile, requirement));
+            profiles.additional.push(code_options(compiler));
         }
-        (config, profiles)
+        profiles
     }
 }
 
-fn shared<T: PartialEq>(mut values: impl Iterator<Item = Option<T>>) -> Option<T> {
-    values.next()?.filter(|first| values.all(|value| value.as_ref() == Some(first)))
+/// The value of a setting, if every compiler sets it to the same one.
+fn unanimous<T: PartialEq>(mut values: impl Iterator<Item = Option<T>>) -> Option<T> {
+    let first = values.next().flatten()?;
+    let all_agree = values.all(|value| value.as_ref() == Some(&first));
+    all_agree.then_some(first)
 }
 
-fn version(compiler: &DocumentNode) -> Option<Version> {
-    compiler.get("version").unwrap_or(compiler).text()?.trim().parse().ok()
+/// The `version` of a compiler, or the entry itself if it has no such key.
+fn version_node(compiler: &DocumentNode) -> &DocumentNode {
+    compiler.get("version").unwrap_or(compiler)
 }
 
-fn options(compiler: &DocumentNode) -> CodeOptions {
-    let get = |key| compiler.get("settings")?.at(key);
+/// The release of solc that a compiler names, if its version is an exact one.
+fn release(compiler: &DocumentNode) -> Option<Version> {
+    version_node(compiler).text()?.trim().parse().ok()
+}
+
+fn code_options(compiler: &DocumentNode) -> CodeOptions {
+    let Some(settings) = compiler.get("settings") else { return CodeOptions::default() };
+    let evm_version = settings.at("evmVersion").and_then(DocumentNode::text);
+    let runs = settings.at("optimizer.runs").and_then(DocumentNode::u64);
+    let details = settings.at("optimizer.details").map(DocumentNode::to_json);
+    let metadata = match settings.at("metadata").map(DocumentNode::to_json) {
+        Some(serde_json::Value::Object(metadata)) => metadata,
+        _ => serde_json::Map::new(),
+    };
     CodeOptions {
-        evm_version: get("evmVersion").and_then(|name| parse_evm_version(name.text()?).ok()),
-        optimizer: get("optimizer.enabled").and_then(DocumentNode::boolean),
-        optimizer_runs: get("optimizer.runs").and_then(|runs| runs.u64()?.try_into().ok()),
-        optimizer_details: get("optimizer.details").map(DocumentNode::to_json).filter(serde_json::Value::is_object),
-        via_ir: get("viaIR").and_then(DocumentNode::boolean),
-        experimental: get("experimental").and_then(DocumentNode::boolean),
-        revert_strings: get("debug.revertStrings").and_then(DocumentNode::text).map(str::to_owned),
-        metadata: get("metadata").and_then(|it| it.to_json().as_object().cloned()).unwrap_or_default(),
+        evm_version: evm_version.and_then(|name| parse_evm_version(name).ok()),
+        optimizer: settings.at("optimizer.enabled").and_then(DocumentNode::boolean),
+        optimizer_runs: runs.and_then(|runs| u32::try_from(runs).ok()),
+        optimizer_details: details.filter(serde_json::Value::is_object),
+        via_ir: settings.at("viaIR").and_then(DocumentNode::boolean),
+        experimental: settings.at("experimental").and_then(DocumentNode::boolean),
+        revert_strings: settings.at("debug.revertStrings").and_then(DocumentNode::text).map(str::to_owned),
+        metadata,
     }
 }

@@ -1,4 +1,5 @@
-//! A [`ProxyPlan`] is an inferred plan whose contract was moved behind the built-in proxy.
+//! A [`ProxyPlan`] is an inferred plan whose contract was moved behind the built-in proxy. The proxy takes the place of the
+//! main instance, so calls keep their targets, and the contract becomes an implementation that the fuzzer does not call.
 
 use crate::{
     input::{
@@ -17,7 +18,7 @@ use crate::{
 };
 use alloy_primitives::{Address, Bytes, U256, address};
 use bellwether_evm::evm::{Executor, Snapshot, Status};
-use bellwether_source::compile::Build;
+use bellwether_source::compile::{Build, ContractId};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 use std::sync::Arc;
@@ -44,57 +45,87 @@ impl ProxyPlan {
     /// `None` if the plan neither deploys its contract directly nor behind a proxy.
     pub(crate) fn of(plan: Plan) -> Option<Self> {
         let Plan { world, calls, setup, blueprints, .. } = plan;
-        let (main, deployment) = (calls.main().clone(), setup.main()?.clone());
+        let main = calls.main().clone();
+        let deployment = setup.main()?.clone();
         let mut plan = Self { world, calls, blueprints, implementation: InstanceId::MAIN, steps: Vec::new() };
-        let proxy = SetupStep::Deploy(Deployment { arguments: Vec::new(), value: U256::ZERO, ..deployment });
-        let (contract, in_its_place) = match plan.blueprints[0] {
+
+        // These steps replace the deployment of the main instance.
+        let mut proxy_steps = Vec::new();
+        let deploy_proxy = SetupStep::Deploy(Deployment { arguments: Vec::new(), value: U256::ZERO, ..deployment });
+        let contract = match plan.blueprints[0] {
             Blueprint::Contract(contract) => {
                 let instance = Instance { name: "implementation".to_owned(), ..main.clone() };
-                plan.implementation =
-                    plan.add(instance, Blueprint::Contract(contract), plan.world.creations[0].clone());
-                (contract, vec![SetupStep::Deploy(Deployment { instance: plan.implementation, ..deployment }), proxy])
+                let creation = plan.world.creations[0].clone();
+                plan.implementation = plan.add(instance, Blueprint::Contract(contract), creation);
+                proxy_steps.push(SetupStep::Deploy(Deployment { instance: plan.implementation, ..deployment }));
+                proxy_steps.push(deploy_proxy);
+                contract
             }
             Blueprint::Proxy { implementation, contract, .. } => {
                 plan.implementation = implementation;
-                let initializer = call_in_constructor(&deployment, &plan.calls).map(SetupStep::Call);
-                (contract, [proxy].into_iter().chain(initializer).collect())
+                proxy_steps.push(deploy_proxy);
+                // The built-in proxy takes no initializer data.
+                if let Some(initializer) = call_in_constructor(&deployment, &plan.calls) {
+                    proxy_steps.push(SetupStep::Call(initializer));
+                }
+                contract
             }
             _ => return None,
         };
+        plan.copy_steps(&setup, &proxy_steps);
+        Some(plan.with_proxy_as_main(main, contract))
+    }
+
+    /// Copies a setup, with `proxy_steps` in place of the main deployment and without direct calls of the implementation.
+    fn copy_steps(&mut self, setup: &Setup, proxy_steps: &[SetupStep]) {
         for step in setup.steps() {
             match step {
-                SetupStep::Deploy(it) if it.instance == InstanceId::MAIN => plan.steps.extend_from_slice(&in_its_place),
-                SetupStep::Call(it) if it.call.target == plan.implementation => {}
-                step => plan.steps.push(step.clone()),
+                SetupStep::Deploy(deployment) if deployment.instance == InstanceId::MAIN => {
+                    self.steps.extend_from_slice(proxy_steps);
+                }
+                SetupStep::Call(transaction) if transaction.call.target == self.implementation => {}
+                _ => self.steps.push(step.clone()),
             }
         }
+    }
+
+    /// Turns the main instance into the built-in proxy for `contract`, and adds the proxy's admin to the world.
+    fn with_proxy_as_main(mut self, main: Instance, contract: ContractId) -> Self {
+        let implementation = self.implementation;
         let interface = Arc::new(main.interface.as_ref().clone().with_constructor_of(None));
-        plan.calls.instances_mut()[0] = Instance { interface, origin: Origin::Proxy(plan.implementation), ..main };
-        plan.blueprints[0] = Blueprint::Proxy { implementation: plan.implementation, contract, by: None };
-        plan.calls.hide(plan.implementation);
-        plan.calls.fixed_arguments.clear();
-        plan.calls.former_main = None;
-        plan.world.declared_setup = None;
-        plan.world.genesis = plan.world.genesis.with_balance(PROXY_ADMIN, INITIAL_BALANCE);
-        plan.world = plan.world.with_names([(PROXY_ADMIN, "proxyAdmin".to_owned())].into_iter());
-        plan.start_with(plan.implementation);
-        Some(plan)
+        self.calls.instances_mut()[0] = Instance { interface, origin: Origin::Proxy(implementation), ..main };
+        self.blueprints[0] = Blueprint::Proxy { implementation, contract, by: None };
+        self.calls.hide(implementation);
+        self.calls.fixed_arguments.clear();
+        self.calls.former_main = None;
+        self.world.declared_setup = None;
+        self.world.genesis = self.world.genesis.with_balance(PROXY_ADMIN, INITIAL_BALANCE);
+        self.world = self.world.with_names([(PROXY_ADMIN, "proxyAdmin".to_owned())].into_iter());
+        self.start_with(implementation);
+        self
     }
 
     /// Finishes the plan of a new proxy. Returns false if the proxy cannot be deployed.
     pub(crate) fn keep_new(&mut self, build: &Build, executor: &mut Executor) -> bool {
         let (start, state) = self.run(executor, self.world.genesis.clone(), &self.steps);
-        let contract = self.blueprints[0].contract();
-        let is_required = |step: &&SetupStep| match step {
-            SetupStep::Deploy(it) => [InstanceId::MAIN, self.implementation].contains(&it.instance),
-            SetupStep::Call(it) => {
-                it.call.target == InstanceId::MAIN && is_initializer(build, contract, self.calls.function(it.call))
-            }
-        };
-        let required = start.iter().filter(is_required).cloned().collect();
+        let required = start.iter().filter(|step| self.is_required(build, step)).cloned().collect();
         let rules = ProxyRules { start, required, implementation: self.implementation, upgrade: None };
         self.calls.proxy = Some(Arc::new(rules));
-        [InstanceId::MAIN, self.implementation].into_iter().all(|id| state.has_code(self.address(id)))
+        state.has_code(self.address(InstanceId::MAIN)) && state.has_code(self.address(self.implementation))
+    }
+
+    /// Whether every setup needs a step: it deploys the proxy or its implementation, or it initializes the proxy.
+    fn is_required(&self, build: &Build, step: &SetupStep) -> bool {
+        match step {
+            SetupStep::Deploy(deployment) => {
+                deployment.instance == InstanceId::MAIN || deployment.instance == self.implementation
+            }
+            SetupStep::Call(transaction) => {
+                let contract = self.blueprints[0].contract();
+                transaction.call.target == InstanceId::MAIN
+                    && is_initializer(build, contract, self.calls.function(transaction.call))
+            }
+        }
     }
 
     /// The setup of a finished plan.
@@ -119,7 +150,7 @@ impl ProxyPlan {
         self.calls.instance(id).address
     }
 
-    /// The steps that succeed in turn, and the state after them.
+    /// Runs steps in order and skips those that fail. Returns the steps that succeeded, and the state after them.
     pub(super) fn run(
         &self,
         executor: &mut Executor,
@@ -146,16 +177,29 @@ impl ProxyPlan {
     /// The owner's calls of a function: the planned one, the one with default arguments, and random ones.
     pub(super) fn attempts(&self, id: CallId) -> Vec<Transaction> {
         let function = self.calls.function(id);
-        let accounts = World::senders().into_iter().chain(self.calls.deployed().map(|(_, it)| it.address));
-        let generator = Generator::new(Arc::new(self.calls.clone()), vec![World::owner()], accounts.collect());
+        let deployed = self.calls.deployed().map(|(_, instance)| instance.address);
+        let accounts = World::senders().into_iter().chain(deployed).collect();
+        let generator = Generator::new(Arc::new(self.calls.clone()), vec![World::owner()], accounts);
+        // A fixed seed makes the plan the same in every run.
         let mut rng = ChaCha8Rng::seed_from_u64(1);
-        let draw = |_| {
+        let tries = if function.inputs.is_empty() { 1 } else { TRIES };
+
+        let mut attempts: Vec<Transaction> = self.proxy_calls().filter(|planned| planned.call == id).cloned().collect();
+        let first_generated = attempts.len();
+        for _ in 0..tries {
             let call = generator.transaction(&mut rng, id);
-            Transaction { value: U256::ZERO, env: EnvStep::default(), gas_limit: None, callback: None, ..call }
-        };
-        let mut drawn = Vec::from_iter((0..if function.inputs.is_empty() { 1 } else { TRIES }).map(draw));
-        Defaults::new(&generator, self.calls.main().address).replace_all(&mut drawn[0].arguments, &function.inputs);
-        self.proxy_calls().filter(|call| call.call == id).cloned().chain(drawn).collect()
+            // Only the arguments vary.
+            attempts.push(Transaction {
+                value: U256::ZERO,
+                env: EnvStep::default(),
+                gas_limit: None,
+                callback: None,
+                ..call
+            });
+        }
+        let arguments = &mut attempts[first_generated].arguments;
+        Defaults::new(&generator, self.calls.main().address).replace_all(arguments, &function.inputs);
+        attempts
     }
 
     /// The planned deployment of the implementation.
@@ -175,7 +219,7 @@ impl ProxyPlan {
     }
 }
 
-/// The call that a proxy's constructor makes.
+/// The call that a proxy's constructor makes: its first `bytes` argument that is not empty, read as calldata.
 fn call_in_constructor(deployment: &Deployment, calls: &CallTable) -> Option<Transaction> {
     let data = deployment.arguments.iter().filter_map(Value::as_bytes).find(|data| !data.is_empty())?;
     let call = Transaction::decode(data, InstanceId::MAIN, calls).ok()?;
