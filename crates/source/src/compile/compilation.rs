@@ -68,6 +68,8 @@ pub(super) struct Compilation<'a> {
     pub(super) compiled: BTreeMap<FileId, Output>,
     /// Deviations from the configuration, each with the affected files.
     pub(super) notes: BTreeMap<String, BTreeSet<FileId>>,
+    /// The last mode that any file needed after "stack too deep"; `Configured` if none did.
+    pub(super) fallback: CodeGeneration,
     /// The files that wait for a compiler that is being fetched.
     pub(super) pending: BTreeMap<Version, BTreeSet<String>>,
 }
@@ -163,6 +165,7 @@ impl Compilation<'_> {
             self.fast.insert(unit.id);
         }
         let Some(first) = &unit.first else { return };
+        self.fallback = self.fallback.max(unit.how);
         let what = if unit.how == CodeGeneration::Configured {
             format!("solc {} reports errors, so compiled with solc {}", release_of(&first.solc), release_of(solc))
         } else {

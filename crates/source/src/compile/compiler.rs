@@ -134,9 +134,7 @@ impl Compiler {
     #[doc(hidden)]
     #[must_use]
     pub fn falling_back_like(self, build: &Build) -> Self {
-        let is_used = |how: &CodeGeneration| build.notes.iter().any(|note| note.ends_with(how.describe()));
-        let used = [CodeGeneration::ViaIr, CodeGeneration::Optimized].into_iter().find(is_used);
-        Self { last_resort: used.unwrap_or(CodeGeneration::Configured), ..self }
+        Self { last_resort: build.fallback(), ..self }
     }
 
     /// Makes "stack too deep" an error, as it is in the project's own build.
@@ -238,6 +236,7 @@ impl Compiler {
             too_deep: BTreeSet::new(),
             compiled: BTreeMap::new(),
             notes: BTreeMap::new(),
+            fallback: CodeGeneration::Configured,
             pending: BTreeMap::new(),
         };
         let units =
@@ -258,8 +257,9 @@ impl Compiler {
     }
 
     pub(super) fn finish(&mut self, compilation: Compilation<'_>) -> Build {
-        let Compilation { project, graph, reasons, mut failed, mut later, compiled, notes, mut pending, .. } =
-            compilation;
+        let Compilation {
+            project, graph, reasons, mut failed, mut later, compiled, notes, fallback, mut pending, ..
+        } = compilation;
         pending.values_mut().chain([&mut failed, &mut later]).for_each(|files| files.retain(|name| !is_wrapper(name)));
         failed.retain(|name| !graph.optional.contains(name) || later.contains(name));
         self.failures.retain_used();
@@ -293,7 +293,8 @@ impl Compiler {
         };
         let (build, annotations) = self.assembler.assemble(project, graph, parts);
         let tools = project.with_forks(project.tool_settings(self.trusted), self.trusted, &self.cache_folder);
-        build.with(tools, annotations, semantics, self.on_demand(project, graph), self.toolchain.slow_compilers())
+        let on_demand = self.on_demand(project, graph);
+        build.with(tools, annotations, semantics, on_demand, self.toolchain.slow_compilers(), fallback)
     }
 
     /// Compiles on demand with a compiler of its own, so that a build keeps no process alive.

@@ -8,6 +8,7 @@ mod on_demand;
 use super::{
     annotations::Annotations,
     build::{Build, Contract, ContractId, SourceId, SourceRange},
+    standard_json::CodeGeneration,
 };
 use crate::project::{Project, ToolSettings};
 use bellwether_syntax::file_semantics::FileSemantics;
@@ -31,6 +32,7 @@ struct BuildDetails {
     semantics: Vec<Arc<FileSemantics>>,
     on_demand: OnDemand,
     slow_compilers: Vec<String>,
+    fallback: CodeGeneration,
     /// The artifacts that cheatcodes asked for, by the contract that was being run.
     used_artifacts: Mutex<BTreeMap<ContractId, BTreeSet<String>>>,
     /// The test contracts whose setup fails in a cheatcode.
@@ -72,6 +74,11 @@ impl Build {
     #[doc(hidden)]
     pub fn slow_compilers(&self) -> &[String] {
         self.details().map_or(&[], |details| &details.slow_compilers)
+    }
+
+    /// The last mode that any file needed after "stack too deep"; `Configured` if none did.
+    pub(super) fn fallback(&self) -> CodeGeneration {
+        self.details().map_or(CodeGeneration::Configured, |details| details.fallback)
     }
 
     pub(super) fn file_semantics(&self, source: SourceId) -> Option<&FileSemantics> {
@@ -180,6 +187,7 @@ impl Build {
         semantics: Vec<Arc<FileSemantics>>,
         on_demand: OnDemand,
         slow_compilers: Vec<String>,
+        fallback: CodeGeneration,
     ) -> Self {
         if let Some(first) = self.sources.first() {
             first.lines.attach(BuildDetails {
@@ -188,6 +196,7 @@ impl Build {
                 semantics,
                 on_demand,
                 slow_compilers,
+                fallback,
                 used_artifacts: Mutex::default(),
                 cheatcode_errors: Mutex::default(),
                 unsupported_setups: Mutex::default(),

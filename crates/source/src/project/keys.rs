@@ -14,6 +14,8 @@ const UNKNOWN: &str = "is not a known";
 impl ProjectWarning {
     /// Whether the warning is about an unsupported key of another tool, which need not be a mistake.
     pub fn is_advisory(&self) -> bool {
+        // Callers may build and destructure a warning, so a field for its kind would break the released API. The messages
+        // are formatted from the same constants.
         [UNSUPPORTED, UNKNOWN].iter().any(|words| self.message.contains(words))
     }
 }
