@@ -1,11 +1,12 @@
-//! The callbacks that an attacker may make: one for each function, with arguments that fit the outer call.
+//! Builds the reentrant calls that an attacker may make during an external call: one for each function, with arguments
+//! that fit the outer call. It runs none of them.
 
-use super::effects::is_user;
+use super::{calls::with_word, effects::is_user};
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::Snapshot;
 use bellwether_world::{
     harness::Harness,
-    input::{CallId, Field, FunctionKind, MadeCalls, Shape, Transaction, Type},
+    input::{CallId, Field, Function, FunctionKind, MadeCalls, Shape, Transaction, Type},
 };
 
 /// The most callbacks that are tried during one call. Heuristic.
@@ -35,102 +36,168 @@ pub struct OpenCall<'a> {
 }
 
 impl OpenCall<'_> {
-    /// Calls of each other function: with the outer call's arguments where they fit, with the attacker's balances, and with arguments
-    /// that worked before.
+    /// Calls of each other function: with the outer call's arguments where they fit, with the attacker's balances, and
+    /// with arguments that worked before.
     pub fn calls_back(&self) -> Vec<Transaction> {
-        let calls = &self.harness.calls;
-        let outer = calls.function(self.outer.call);
-        let own: Vec<(Field, U256)> = self.outer.words(calls);
-        let word_like = |shape: Option<Shape>| {
-            let is_like = |field: &Field| matches!(field, Field::Argument { .. }) && field.shape(outer) == shape;
-            own.iter().find(|(field, _)| is_like(field)).map(|(_, word)| *word)
-        };
-        let is_other = |call: &&CallId| **call != self.outer.call || calls.is_created(call.target);
-        let (mut all, mut of_held) = (Vec::new(), Vec::new());
-        for call in calls.state_changing().iter().filter(is_other) {
-            let function = calls.function(*call);
-            if function.kind != FunctionKind::Function {
-                continue;
-            }
-            let at = self.created_at(*call);
-            if calls.is_created(call.target) && at.is_none() {
-                continue;
-            }
-            let plain = Transaction::with_nothing(*call, self.actor, calls);
-            let plain = Transaction { at, env: self.outer.env, ..plain };
-            let filled = |amount: Option<U256>| {
-                let mut filled = plain.clone();
-                for (field, _) in plain.words(calls) {
-                    let Field::Argument { index, .. } = &field else { continue };
-                    let is_address = function.inputs[usize::from(*index)].ty.is_address();
-                    let word = match amount.filter(|_| matches!(field.leaf(function), Some(Type::Uint(_)))) {
-                        _ if is_address => self.accomplice.into_word().into(),
-                        Some(amount) => amount,
-                        None => word_like(field.shape(function)).unwrap_or(self.paid_in),
-                    };
-                    filled.set_word(function, &field, word);
-                }
-                filled
-            };
-            let usual = filled(None);
-            of_held.extend(self.held.iter().map(|held| filled(Some(*held))).filter(|call| *call != usual));
-            all.push(usual);
-        }
-        all.append(&mut of_held);
-        for call in calls.state_changing().iter().filter(is_other) {
-            let of_made = self.made.of(*call).map(|made| self.made_again(made)).unwrap_or_default();
+        let mut callbacks = self.generated_calls();
+        for call in self.reentry_points() {
+            let Some(earlier) = self.made.of(call) else { continue };
+            let variants = self.variants_of_earlier_call(earlier);
             // A call that takes only an amount and addresses is already in the list.
-            if !of_made.iter().any(|made| all.contains(made)) {
-                all.extend(of_made);
+            if !variants.iter().any(|variant| callbacks.contains(variant)) {
+                callbacks.extend(variants);
             }
         }
-        if all.len() > MAX_CALLS {
+        if callbacks.len() > MAX_CALLS {
             // Prefer the outer call's contract, then the functions with which a user has changed the state.
-            let is_open = |call: CallId| self.made.of(call).is_some_and(|it| is_user(it.sender));
-            all.sort_by_key(|it| (it.call.target != self.outer.call.target, !is_open(it.call)));
-            all.truncate(MAX_CALLS);
+            callbacks.sort_by_key(|callback| {
+                let is_other_contract = callback.call.target != self.outer.call.target;
+                let worked_for_user = self.made.of(callback.call).is_some_and(|earlier| is_user(earlier.sender));
+                (is_other_contract, !worked_for_user)
+            });
+            callbacks.truncate(MAX_CALLS);
         }
-        all
-    }
-
-    /// Variants of an earlier call, sent by the attacker for the accomplice: with each balance in each `uint` argument,
-    /// and with the original amounts.
-    fn made_again(&self, made: &Transaction) -> Vec<Transaction> {
-        let calls = &self.harness.calls;
-        let function = calls.function(made.call);
-        let mut plain = Transaction { sender: self.actor, env: self.outer.env, ..made.clone() };
-        let is_address = |field: &Field| field.leaf(function) == Some(&Type::Address);
-        plain.replace_words(calls, |field, _| is_address(field).then(|| self.accomplice.into_word().into()));
-        let numbers = plain.words(calls).into_iter().map(|(field, _)| field);
-        let numbers = numbers.filter(|field| matches!(field.leaf(function), Some(Type::Uint(_))));
-        let about = |(amount, field): (U256, Field)| {
-            let mut about = plain.clone();
-            about.set_word(function, &field, amount).then_some(about)
-        };
-        let amounts = self.held.iter().chain([&self.paid_in]).filter(|amount| !amount.is_zero());
-        let each = amounts.flat_map(|amount| numbers.clone().map(|field| (*amount, field)));
-        let mut all: Vec<Transaction> = each.filter_map(about).take(MAX_AMOUNTS).collect();
-        all.push(plain);
-        all
+        callbacks
     }
 
     /// The payable callbacks, with each amount of the outer call as their value.
     pub fn paying_calls_back(&self) -> Vec<Transaction> {
-        let calls = &self.harness.calls;
-        let outer = calls.function(self.outer.call);
-        let is_amount = |field: &Field| *field == Field::Value || matches!(field.leaf(outer), Some(Type::Uint(_)));
-        let words = self.outer.words(calls).into_iter();
-        let amounts: Vec<U256> =
-            words.filter(|(field, word)| is_amount(field) && !word.is_zero()).map(|word| word.1).collect();
-        let paying = self.calls_back().into_iter().filter(|call| calls.function(call.call).is_payable());
+        let amounts = self.outer_amounts();
+        let mut paying = Vec::new();
+        for callback in self.calls_back() {
+            if !self.harness.calls.function(callback.call).is_payable() {
+                continue;
+            }
+            for &value in &amounts {
+                paying.push(Transaction { value, ..callback.clone() });
+            }
+        }
         paying
-            .flat_map(|call| amounts.iter().map(move |amount| Transaction { value: *amount, ..call.clone() }))
-            .collect()
     }
 
-    /// The address of the runtime-created contract that a call targets. `None` for other calls, or if none exists yet.
-    fn created_at(&self, call: CallId) -> Option<Address> {
-        let state = self.before.filter(|_| self.harness.calls.is_created(call.target))?;
-        state.created().find(|at| self.harness.kind_at(state, *at) == Some(call.target))
+    /// The outer call's `msg.value` and `uint` arguments that are not zero.
+    fn outer_amounts(&self) -> Vec<U256> {
+        let table = &self.harness.calls;
+        let function = table.function(self.outer.call);
+        let mut amounts = Vec::new();
+        for (field, word) in self.outer.words(table) {
+            if (field == Field::Value || is_uint(&field, function)) && !word.is_zero() {
+                amounts.push(word);
+            }
+        }
+        amounts
     }
+
+    /// The state-changing functions other than the outer one. That one counts too in a contract that is created at run
+    /// time, which may have several instances.
+    fn reentry_points(&self) -> Vec<CallId> {
+        let table = &self.harness.calls;
+        let functions = table.state_changing().iter().copied();
+        functions.filter(|call| *call != self.outer.call || table.is_created(call.target)).collect()
+    }
+
+    /// One call of each function with the outer call's arguments, followed by the calls with the attacker's balances.
+    fn generated_calls(&self) -> Vec<Transaction> {
+        let outer_words = self.outer.words(&self.harness.calls);
+        let mut generated = Vec::new();
+        let mut with_balances = Vec::new();
+        for call in self.reentry_points() {
+            let Some(blank) = self.blank_call(call) else { continue };
+            let like_outer = self.fill_arguments(&blank, &outer_words, None);
+            for &balance in self.held {
+                let with_balance = self.fill_arguments(&blank, &outer_words, Some(balance));
+                if with_balance != like_outer {
+                    with_balances.push(with_balance);
+                }
+            }
+            generated.push(like_outer);
+        }
+        generated.extend(with_balances);
+        generated
+    }
+
+    /// The attacker's call of a named function, with default arguments. `None` if its contract does not exist yet.
+    fn blank_call(&self, call: CallId) -> Option<Transaction> {
+        let table = &self.harness.calls;
+        if table.function(call).kind != FunctionKind::Function {
+            return None;
+        }
+        let at = if table.is_created(call.target) { Some(self.created_instance(call)?) } else { None };
+        Some(Transaction { at, env: self.outer.env, ..Transaction::with_nothing(call, self.actor, table) })
+    }
+
+    /// The address of the first runtime-created contract that has this function.
+    fn created_instance(&self, call: CallId) -> Option<Address> {
+        let state = self.before?;
+        state.created().find(|address| self.harness.kind_at(state, *address) == Some(call.target))
+    }
+
+    /// Sets each address argument to the accomplice, and each `uint` to `amount` if there is one. Any other word comes
+    /// from the outer call, or else is the largest deposit.
+    fn fill_arguments(&self, blank: &Transaction, outer_words: &[(Field, U256)], amount: Option<U256>) -> Transaction {
+        let table = &self.harness.calls;
+        let function = table.function(blank.call);
+        let mut filled = blank.clone();
+        for (field, _) in blank.words(table) {
+            let Field::Argument { index, .. } = &field else { continue };
+            let word = if function.inputs[usize::from(*index)].ty.is_address() {
+                self.accomplice_word()
+            } else if let Some(amount) = amount
+                && is_uint(&field, function)
+            {
+                amount
+            } else {
+                self.outer_argument(outer_words, field.shape(function)).unwrap_or(self.paid_in)
+            };
+            filled.set_word(function, &field, word);
+        }
+        filled
+    }
+
+    /// The first word of this shape among the outer call's arguments.
+    fn outer_argument(&self, outer_words: &[(Field, U256)], shape: Option<Shape>) -> Option<U256> {
+        let function = self.harness.calls.function(self.outer.call);
+        for (field, word) in outer_words {
+            if matches!(field, Field::Argument { .. }) && field.shape(function) == shape {
+                return Some(*word);
+            }
+        }
+        None
+    }
+
+    /// Variants of an earlier call, sent by the attacker for the accomplice: with each balance in each `uint` argument,
+    /// and with the original amounts.
+    fn variants_of_earlier_call(&self, earlier: &Transaction) -> Vec<Transaction> {
+        let table = &self.harness.calls;
+        let function = table.function(earlier.call);
+        let mut by_attacker = Transaction { sender: self.actor, env: self.outer.env, ..earlier.clone() };
+        by_attacker.replace_words(table, |field, _| {
+            let is_address = field.leaf(function) == Some(&Type::Address);
+            is_address.then(|| self.accomplice_word())
+        });
+
+        let mut uint_arguments = by_attacker.words(table);
+        uint_arguments.retain(|(field, _)| is_uint(field, function));
+        let amounts = self.held.iter().copied().chain([self.paid_in]);
+        let mut variants = Vec::new();
+        for amount in amounts.filter(|amount| !amount.is_zero()) {
+            for (field, _) in &uint_arguments {
+                if variants.len() < MAX_AMOUNTS
+                    && let Some(variant) = with_word(table, &by_attacker, field, amount)
+                {
+                    variants.push(variant);
+                }
+            }
+        }
+        variants.push(by_attacker);
+        variants
+    }
+
+    fn accomplice_word(&self) -> U256 {
+        self.accomplice.into_word().into()
+    }
+}
+
+fn is_uint(field: &Field, function: &Function) -> bool {
+    matches!(field.leaf(function), Some(Type::Uint(_)))
 }

@@ -1,10 +1,11 @@
-//! The operators that keep the function of a sequence's last call: they change who sends it, or insert calls before it.
+//! Builds the attacks that keep the function of a sequence's last call: they change who sends it, or insert calls
+//! before it. A judge decides whether an attack shows a bug.
 
 use super::{
     account_storage,
     calls::{addressed, behind_own_entry, donation, leaves, moves, own, sent_by, sized, then, variants},
     effects::{is_user, received, spent},
-    exits::Position,
+    exits::{Exit, Position},
     lab::Lab,
     ordinary::{Ordinary, UNIT},
 };
@@ -13,7 +14,7 @@ use crate::experiment::{
     Intervention::{Delay, Drop, Insert, React, Replace},
     Run, Scenario, Select,
 };
-use alloy_primitives::{B256, U256, keccak256};
+use alloy_primitives::{Address, B256, U256, keccak256};
 use bellwether_evm::evm::{CallKind, selectors::BALANCE_OF};
 use bellwether_world::{
     input::{BlockWords, Callback, CallbackAction, EnvStep, Transaction, Value},
@@ -25,195 +26,323 @@ use std::collections::BTreeSet;
 const BLOCKS: u8 = 8;
 /// Seconds between those blocks: odd, so that a bet on the timestamp loses in some.
 const SECONDS: u64 = 13;
+/// The most withdrawals that each account makes in a bank run. Heuristic.
+const MAX_WITHDRAWALS: usize = 2;
+
+/// The arguments of a call that it forwards, as indices into its [`leaves`].
+#[derive(Clone, Copy)]
+struct ForwardedArguments {
+    target: usize,
+    data: usize,
+}
 
 impl Ordinary {
     /// The attacker makes the last call, passing the original sender in one address argument and itself in all others.
     pub(crate) fn impersonations(&self, lab: &Lab<'_>) -> Vec<Scenario> {
-        let call = Transaction { sender: self.attacker, ..self.last().clone() };
         let victim = self.last().sender;
-        let calls = addressed(lab, &call, victim).into_iter().chain(behind_own_entry(lab, &call, victim)).chain([call]);
-        calls.map(|call| self.instead(lab, &[call])).collect()
+        let by_attacker = Transaction { sender: self.attacker, ..self.last().clone() };
+        let mut calls = addressed(lab, &by_attacker, victim);
+        calls.extend(behind_own_entry(lab, &by_attacker, victim));
+        calls.push(by_attacker);
+        calls.into_iter().map(|call| self.instead(lab, &[call])).collect()
     }
 
-    /// The attacker replaces the last call with a zero-value copy, with and without the earlier calls that move assets.
+    /// The attacker replaces the last call with a zero-value copy, without and with the earlier calls that move assets.
     pub(crate) fn copies(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
         let copy = Transaction { sender: self.attacker, value: U256::ZERO, ..self.last().clone() };
-        let paying = self.scenario.select(|at, _| at < self.scenario.last() && lab.moves_assets(&self.run.records[at]));
-        let whole = self.instead(lab, &[copy]);
-        let mut both = vec![lab.vary(&whole, &[Drop(paying)]), whole];
-        both.dedup_by_key(|it| it.calls.len());
-        both
+        let payments =
+            self.scenario.select(|at, _| at < self.scenario.last() && lab.moves_assets(&self.run.records[at]));
+        let with_payments = self.instead(lab, &[copy]);
+        let without_payments = lab.vary(&with_payments, &[Drop(payments)]);
+        if without_payments.calls.len() == with_payments.calls.len() {
+            return vec![without_payments];
+        }
+        vec![without_payments, with_payments]
     }
 
     /// If the last call forwards caller-supplied data to a caller-supplied address, the attacker forwards an `approve`
     /// to each token.
     pub(crate) fn forwarded_approvals(&self, lab: &Lab<'_>) -> Vec<Scenario> {
-        let (table, mut last) = (&lab.harness.calls, self.last().clone());
-        let arguments = leaves(&mut last);
-        let forwarded =
-            self.run.calls.iter().filter(|call| call.depth > 0 && call.kind == CallKind::Call).find_map(|node| {
-                let target = arguments.iter().rposition(|argument| argument.as_address() == Some(node.target))?;
-                Some((target, arguments.iter().rposition(|argument| argument.as_bytes() == Some(&node.input))?))
-            });
-        let attacks = table.deployed().filter_map(|(_, token)| {
-            let ((target, data), spender) = (forwarded?, vec![self.attacker.into(), U256::MAX.into()]);
-            let approval = lab.call_of((self.attacker, token.address), "approve(address,uint256)", spender)?;
-            let mut call = sized(lab, &own(table, self.last(), self.attacker), U256::ZERO);
-            let mut values = leaves(&mut call);
-            **values.get_mut(target)? = token.address.into();
-            **values.get_mut(data)? = approval.calldata(table).into();
-            Some(self.instead(lab, &[call]))
-        });
-        attacks.collect()
+        let Some(forwarded) = self.forwarded_arguments() else { return Vec::new() };
+        let mut attacks = Vec::new();
+        for (_, token) in lab.harness.calls.deployed() {
+            if let Some(call) = self.forwarded_approval(lab, forwarded, token.address) {
+                attacks.push(self.instead(lab, &[call]));
+            }
+        }
+        attacks
     }
 
-    /// The attacker makes all calls, or first calls each unrestricted function with its own address.
+    /// The arguments of the last call that become the target and the calldata of one of its external calls.
+    fn forwarded_arguments(&self) -> Option<ForwardedArguments> {
+        let mut last = self.last().clone();
+        let arguments = leaves(&mut last);
+        for node in &self.run.calls {
+            if node.depth == 0 || node.kind != CallKind::Call {
+                continue;
+            }
+            let target = arguments.iter().rposition(|argument| argument.as_address() == Some(node.target));
+            let data = arguments.iter().rposition(|argument| argument.as_bytes() == Some(&node.input));
+            if let (Some(target), Some(data)) = (target, data) {
+                return Some(ForwardedArguments { target, data });
+            }
+        }
+        None
+    }
+
+    /// The last call, changed so that the contract gives the attacker an unlimited allowance of a token.
+    fn forwarded_approval(&self, lab: &Lab<'_>, forwarded: ForwardedArguments, token: Address) -> Option<Transaction> {
+        let table = &lab.harness.calls;
+        let unlimited_allowance = vec![self.attacker.into(), U256::MAX.into()];
+        let approval = lab.call_of((self.attacker, token), "approve(address,uint256)", unlimited_allowance)?;
+        let mut call = sized(lab, &own(table, self.last(), self.attacker), U256::ZERO);
+        let mut arguments = leaves(&mut call);
+        **arguments.get_mut(forwarded.target)? = token.into();
+        **arguments.get_mut(forwarded.data)? = approval.calldata(table).into();
+        Some(call)
+    }
+
+    /// The attacker makes all calls, grants itself a role, or first calls each unrestricted function with its own
+    /// address.
     pub(crate) fn takeovers(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
         let table = &lab.harness.calls;
-        let mut all = vec![Vec::from_iter(self.scenario.calls.iter().map(|call| own(table, call, self.attacker)))];
+        let all_by_attacker = Vec::from_iter(self.scenario.calls.iter().map(|call| own(table, call, self.attacker)));
         let last = Transaction { sender: self.attacker, ..self.last().clone() };
+        let unrestricted = self.other_unrestricted_calls(lab);
+
+        let mut sequences = vec![all_by_attacker];
+        sequences.extend(self.self_grants(lab, &last));
         // Call each function twice, so that a two-step takeover works in either order.
-        let open = Vec::from_iter(self.free_calls(lab).into_iter().filter(|call| call.call != last.call));
-        all.extend(self.self_grants(lab, &last));
-        all.push([&open[..], &open, &[last]].concat());
-        all.into_iter().map(|calls| Scenario::new(self.scenario.start.clone(), calls)).collect()
+        sequences.push([&unrestricted[..], &unrestricted, &[last]].concat());
+        sequences.into_iter().map(|calls| Scenario::new(self.scenario.start.clone(), calls)).collect()
     }
 
-    /// The attacker passes itself and a role that a denied call needs to another function, and then makes that call against a victim.
+    /// The attacker passes itself and a role that a denied call needs to another function. It then makes the denied
+    /// call, as it is or against a victim.
     fn self_grants(&self, lab: &mut Lab<'_>, denied: &Transaction) -> Vec<Vec<Transaction>> {
-        let roles = self.guard_keys(lab, denied);
-        let (mut aimed, victim) = (denied.clone(), users().find(|user| *user != self.attacker));
-        for value in leaves(&mut aimed) {
-            match (value, victim) {
-                (Value::Address(account), Some(victim)) => *account = victim,
-                (Value::Bool(flag), _) => *flag = true,
+        let roles = self.needed_roles(lab, denied);
+        let mut role_uses = vec![denied.clone(), self.against_victim(denied)];
+        role_uses.dedup();
+
+        let mut sequences = Vec::new();
+        // The owner's functions count too: one that has reverted for users so far may accept these arguments.
+        for template in moves(lab, World::owner()) {
+            if template.call == denied.call || template.call.target != lab.subject.id {
+                continue;
+            }
+            let by_attacker = Transaction { value: U256::ZERO, ..own(&lab.harness.calls, &template, self.attacker) };
+            for &role in &roles {
+                let Some(grant) = with_role(&by_attacker, role) else { continue };
+                for role_use in &role_uses {
+                    sequences.push(vec![grant.clone(), role_use.clone()]);
+                }
+            }
+        }
+        sequences
+    }
+
+    /// The call with another user in each address argument, and each flag set.
+    fn against_victim(&self, call: &Transaction) -> Transaction {
+        let victim = users().find(|user| *user != self.attacker);
+        let mut attack = call.clone();
+        for value in leaves(&mut attack) {
+            match value {
+                Value::Address(account) => *account = victim.unwrap_or(*account),
+                Value::Bool(flag) => *flag = true,
                 _ => {}
             }
         }
-        let mut uses = vec![denied.clone(), aimed];
-        uses.dedup();
-        // A function that strangers were refused so far may accept these arguments.
-        let functions = moves(lab, World::owner()).into_iter().filter(|call| call.call != denied.call);
-        let calls = functions
-            .filter(|call| call.call.target == lab.subject.id)
-            .map(|call| Transaction { value: U256::ZERO, ..own(&lab.harness.calls, &call, self.attacker) });
-        let grants = calls.flat_map(|call| Vec::from_iter(roles.iter().filter_map(|role| granting(&call, *role))));
-        grants.flat_map(|grant| uses.iter().map(move |call| vec![grant.clone(), call.clone()])).collect()
+        attack
     }
 
     /// The mapping keys, other than its sender, that a denied call looks up: the ids of the roles that it needs.
-    fn guard_keys(&self, lab: &mut Lab<'_>, denied: &Transaction) -> BTreeSet<B256> {
-        let run = lab.runner.run(&Scenario::new(self.scenario.start.clone(), vec![denied.clone()]));
-        let hashed = run.iter().flat_map(|run| &run.preimages).filter(|preimage| preimage.bytes.len() == 64);
-        hashed
-            .map(|preimage| B256::from_slice(&preimage.bytes[..32]))
-            .filter(|key| *key != denied.sender.into_word())
-            .collect()
+    fn needed_roles(&self, lab: &mut Lab<'_>, denied: &Transaction) -> BTreeSet<B256> {
+        let alone = Scenario::new(self.scenario.start.clone(), vec![denied.clone()]);
+        let Some(run) = lab.runner.run(&alone) else { return BTreeSet::new() };
+        let mut keys = BTreeSet::new();
+        for preimage in &run.preimages {
+            // A mapping entry is at the hash of two words: the key and the mapping's slot.
+            if preimage.bytes.len() == 64 {
+                keys.insert(B256::from_slice(&preimage.bytes[..32]));
+            }
+        }
+        keys.remove(&denied.sender.into_word());
+        keys
     }
 
-    fn free_calls(&self, lab: &Lab<'_>) -> Vec<Transaction> {
-        let own = moves(lab, self.attacker).into_iter().filter(|it| it.call.target == lab.subject.id);
-        own.map(|it| Transaction { value: U256::ZERO, ..it }).collect()
+    /// The attacker's call, without ether, of each function of the subject that it may be able to use, except the last
+    /// call's function.
+    fn other_unrestricted_calls(&self, lab: &Lab<'_>) -> Vec<Transaction> {
+        let mut calls = Vec::new();
+        for call in moves(lab, self.attacker) {
+            if call.call.target == lab.subject.id && call.call != self.last().call {
+                calls.push(Transaction { value: U256::ZERO, ..call });
+            }
+        }
+        calls
     }
 
     /// The attacker front-runs the last call with each free call that changes a slot that the last call reads.
     pub(crate) fn front_runs(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
-        let (table, last) = (&lab.harness.calls, self.run.last().scenario());
-        lab.runner.run(&last);
-        let reads =
-            BTreeSet::from_iter(lab.runner.executor.observation().reads.iter().map(|read| (read.address, read.slot)));
-        let mut all = Vec::new();
-        for call in self.free_calls(lab).into_iter().filter(|call| call.call != self.last().call) {
-            let extremes = [U256::ZERO, UNIT].map(|it| sized(lab, &call, it));
-            let mut calls = addressed(lab, &call, self.last().sender);
-            calls.extend(variants(table, &call).take(1).chain(extremes).filter(|it| *it != call));
-            for call in calls {
-                let Some(run) = lab.success(&last, &[Replace(0, vec![call.clone()])]) else { continue };
-                let is_read = last.start.changes(run.end()).iter().any(|change| reads.contains(&(change.0, change.1)));
-                all.extend((is_read && !lab.moves_assets(run.last())).then(|| self.behind(lab, &[call])));
+        let last_call = self.run.last().scenario();
+        // The executor keeps the reads of its latest run only.
+        lab.runner.run(&last_call);
+        let reads = &lab.runner.executor.observation().reads;
+        let read_slots = BTreeSet::from_iter(reads.iter().map(|read| (read.address, read.slot)));
+
+        let mut attacks = Vec::new();
+        for template in self.other_unrestricted_calls(lab) {
+            for call in self.front_run_variants(lab, &template) {
+                let Some(run) = lab.success(&last_call, &[Replace(0, vec![call.clone()])]) else { continue };
+                let changes = last_call.start.changes(run.end());
+                let changes_read_slot =
+                    changes.iter().any(|&(contract, slot, ..)| read_slots.contains(&(contract, slot)));
+                if changes_read_slot && !lab.moves_assets(run.last()) {
+                    attacks.push(self.behind(lab, &[call]));
+                }
             }
         }
-        all
+        attacks
+    }
+
+    /// A call for the attacker and in the victim's name, with one changed argument, and with an amount of zero and of
+    /// one token.
+    fn front_run_variants(&self, lab: &Lab<'_>, call: &Transaction) -> Vec<Transaction> {
+        let mut changed = Vec::from_iter(variants(&lab.harness.calls, call).next());
+        changed.push(sized(lab, call, U256::ZERO));
+        changed.push(sized(lab, call, UNIT));
+        changed.retain(|variant| variant != call);
+
+        let mut calls = addressed(lab, call, self.last().sender);
+        calls.extend(changed);
+        calls
     }
 
     /// The attacker donates one unit of ether, and of each token whose balance the last call reads.
     pub(crate) fn donations(&self, lab: &Lab<'_>) -> Vec<Scenario> {
-        let reads = self
-            .run
-            .calls
-            .iter()
-            .filter(|call| call.selector() == Some(BALANCE_OF) && call.input.ends_with(&call.caller[..]));
-        let held = BTreeSet::from_iter(
-            reads.map(|read| (Asset::Erc20(read.target), read.caller)).chain([(Asset::Ether, lab.subject.address)]),
-        );
-        let gifts = held.into_iter().filter_map(|(asset, to)| donation(lab, asset, (self.attacker, to), U256::ONE));
-        gifts.map(|gift| self.behind(lab, &[gift])).collect()
-    }
-
-    /// If the last call is a withdrawal: others close their positions first, in several orders. The attacker copies the sender's calls,
-    /// early, late, or after the deployer has deposited a reward.
-    pub(crate) fn bank_runs(&self, lab: &mut Lab<'_>) -> Option<Vec<Scenario>> {
-        let (table, victim) = (&lab.harness.calls, self.last().sender);
-        let (asset, due) = received(lab.runner.ledger(self.run.last()), victim)
-            .filter(|_| account_storage::is_debited(victim, &self.run))?;
-        let copy = |of: &Scenario| {
-            Vec::from_iter(
-                of.calls.iter().filter(|call| call.sender == victim).map(|call| sent_by(table, call, self.attacker)),
-            )
-        };
-        let copied = copy(&self.scenario);
-        let (exit, deposits) = copied.split_last()?;
-        let early = lab.vary(&self.behind(lab, std::slice::from_ref(exit)), &[Insert(0, deposits.to_vec())]);
-        let mut all = vec![self.behind(lab, &copied), early];
-        all.extend(self.after_all_exits(lab, self.instead(lab, deposits), asset));
-
-        let alone = lab.vary(&self.scenario, &[Drop(Select::NotSentBy(victim))]);
-        let Some(run) = lab.success(&alone, &[]) else { return Some(all) };
-        for reward in moves(lab, World::owner()) {
-            let reward = sized(lab, &reward, due);
-            let paid = lab.success(&run.last().scenario(), &[Replace(0, vec![reward.clone()])]);
-            if paid.is_some_and(|it| spent(lab.runner.ledger(it.last()), reward.sender).is_some_and(|it| it.0 == asset))
-            {
-                all.push(lab.vary(&alone, &[Insert(alone.last(), [vec![reward], copy(&alone)].concat())]));
+        let mut balances = BTreeSet::from([(Asset::Ether, lab.subject.address)]);
+        for call in &self.run.calls {
+            let reads_own_balance = call.selector() == Some(BALANCE_OF) && call.input.ends_with(&call.caller[..]);
+            if reads_own_balance {
+                balances.insert((Asset::Erc20(call.target), call.caller));
             }
         }
-        Some(all)
+        let mut attacks = Vec::new();
+        for (asset, holder) in balances {
+            if let Some(gift) = donation(lab, asset, (self.attacker, holder), U256::ONE) {
+                attacks.push(self.behind(lab, &[gift]));
+            }
+        }
+        attacks
+    }
+
+    /// If the last call is a withdrawal: others close their positions first, in several orders. The attacker copies the
+    /// sender's calls, early, late, or after the deployer has deposited a reward.
+    pub(crate) fn bank_runs(&self, lab: &mut Lab<'_>) -> Option<Vec<Scenario>> {
+        let victim = self.last().sender;
+        let (asset, due) = received(lab.runner.ledger(self.run.last()), victim)?;
+        if !account_storage::is_debited(victim, &self.run) {
+            return None;
+        }
+        let copied_calls = self.copied_victim_calls(lab, &self.scenario);
+        let (withdrawal, deposits) = copied_calls.split_last()?;
+
+        let deposits_late = self.behind(lab, &copied_calls);
+        let withdraws_first = self.behind(lab, std::slice::from_ref(withdrawal));
+        let deposits_early = lab.vary(&withdraws_first, &[Insert(0, deposits.to_vec())]);
+        let before_withdrawals = self.instead(lab, deposits);
+
+        let mut attacks = vec![deposits_late, deposits_early];
+        attacks.extend(self.after_all_exits(lab, before_withdrawals, asset));
+        attacks.extend(self.after_rewards(lab, asset, due));
+        Some(attacks)
+    }
+
+    /// The calls of the last sender in a scenario, sent by the attacker and for itself.
+    fn copied_victim_calls(&self, lab: &Lab<'_>, scenario: &Scenario) -> Vec<Transaction> {
+        let victim = self.last().sender;
+        let victim_calls = scenario.calls.iter().filter(|call| call.sender == victim);
+        victim_calls.map(|call| sent_by(&lab.harness.calls, call, self.attacker)).collect()
+    }
+
+    /// The victim's calls alone. Before its withdrawal, the deployer deposits a reward with each function that takes
+    /// one, and the attacker copies the victim's calls.
+    fn after_rewards(&self, lab: &mut Lab<'_>, asset: Asset, amount: U256) -> Vec<Scenario> {
+        let victim_alone = lab.vary(&self.scenario, &[Drop(Select::NotSentBy(self.last().sender))]);
+        let Some(run) = lab.success(&victim_alone, &[]) else { return Vec::new() };
+        let mut attacks = Vec::new();
+        for template in moves(lab, World::owner()) {
+            let reward = sized(lab, &template, amount);
+            let Some(reward_run) = lab.success(&run.last().scenario(), &[Replace(0, vec![reward.clone()])]) else {
+                continue;
+            };
+            let payment = spent(lab.runner.ledger(reward_run.last()), reward.sender);
+            if payment.is_some_and(|(paid_asset, _)| paid_asset == asset) {
+                let mut inserted = vec![reward];
+                inserted.extend(self.copied_victim_calls(lab, &victim_alone));
+                attacks.push(lab.vary(&victim_alone, &[Insert(victim_alone.last(), inserted)]));
+            }
+        }
+        attacks
     }
 
     /// Every other account makes up to two maximal withdrawals. The last sender then requests the full amount that it
     /// could withdraw before.
-    fn after_all_exits(&self, lab: &mut Lab<'_>, mut open: Scenario, asset: Asset) -> Option<Scenario> {
-        let (victim, contract) = (self.last().sender, self.last().call.target);
-        let exits = |lab: &mut Lab<'_>, open: &Scenario, account| {
-            let run = if open.calls.is_empty() { self.run.undone() } else { lab.runner.run(open)? };
-            Some(Position::of(lab, &run, account, contract, asset).exits(lab, EnvStep::default()))
-        };
-        let full = exits(lab, &open, victim)?.into_iter().find(|it| it.call.call == self.last().call)?;
-        let senders = open.calls.iter().map(|call| call.sender).chain([World::owner()]);
-        let others =
-            BTreeSet::from_iter(senders.chain(lab.setup_principals(asset).into_keys()).filter(|it| *it != victim));
+    fn after_all_exits(&self, lab: &mut Lab<'_>, mut scenario: Scenario, asset: Asset) -> Option<Scenario> {
+        let victim = self.last().sender;
+        let victim_exits = self.exits_after(lab, &scenario, victim, asset)?;
+        let full_withdrawal = victim_exits.into_iter().find(|exit| exit.call.call == self.last().call)?;
+
+        let mut others = BTreeSet::from_iter(scenario.calls.iter().map(|call| call.sender));
+        others.insert(World::owner());
+        others.extend(lab.setup_principals(asset).into_keys());
+        others.remove(&victim);
         for account in others {
-            for _ in 0..2 {
-                let claim = exits(lab, &open, account)?.into_iter().rev().map(|it| then(&open, &[it.call]));
-                let Some(longer) =
-                    { claim }.find(|it| lab.runner.run(it).is_some_and(|it| lab.pays_claim(it.last(), asset)))
-                else {
-                    break;
-                };
-                open = longer;
+            for _ in 0..MAX_WITHDRAWALS {
+                let exits = self.exits_after(lab, &scenario, account, asset)?;
+                let Some(longer) = with_largest_withdrawal(lab, &scenario, exits, asset) else { break };
+                scenario = longer;
             }
         }
-        Some(then(&open, &[full.call]))
+        Some(then(&scenario, &[full_withdrawal.call]))
+    }
+
+    /// An account's exits from the last call's contract after a scenario, by rising payout. `None` if the scenario
+    /// cannot be run.
+    fn exits_after(&self, lab: &mut Lab<'_>, scenario: &Scenario, account: Address, asset: Asset) -> Option<Vec<Exit>> {
+        let run = if scenario.calls.is_empty() { self.run.undone() } else { lab.runner.run(scenario)? };
+        let position = Position::of(lab, &run, account, self.last().call.target, asset);
+        Some(position.exits(lab, EnvStep::default()))
     }
 }
 
+/// The scenario followed by the best-paying exit that pays out its sender's own claim, unlike a loan or a sweep.
+fn with_largest_withdrawal(lab: &mut Lab<'_>, scenario: &Scenario, exits: Vec<Exit>, asset: Asset) -> Option<Scenario> {
+    for exit in exits.into_iter().rev() {
+        let longer = then(scenario, &[exit.call]);
+        let Some(run) = lab.runner.run(&longer) else { continue };
+        if lab.pays_claim(run.last(), asset) {
+            return Some(longer);
+        }
+    }
+    None
+}
+
 /// The call with a role's id in each argument that can hold it, and each flag set. `None` if no argument can.
-fn granting(call: &Transaction, role: B256) -> Option<Transaction> {
-    let (mut grant, number, mut has_role) = (call.clone(), U256::from_be_bytes(role.0), false);
+fn with_role(call: &Transaction, role: B256) -> Option<Transaction> {
+    let role_number = U256::from_be_bytes(role.0);
+    let mut grant = call.clone();
+    let mut has_role = false;
     for value in leaves(&mut grant) {
         match value {
-            Value::FixedBytes(word, 32) => (*word, has_role) = (role, true),
-            Value::Uint(own, bits) if number.bit_len() <= *bits => (*own, has_role) = (number, true),
+            Value::FixedBytes(word, 32) => {
+                *word = role;
+                has_role = true;
+            }
+            Value::Uint(number, bits) if role_number.bit_len() <= *bits => {
+                *number = role_number;
+                has_role = true;
+            }
             Value::Bool(flag) => *flag = true,
             _ => {}
         }
@@ -221,34 +350,48 @@ fn granting(call: &Transaction, role: B256) -> Option<Transaction> {
     has_role.then_some(grant)
 }
 
-/// Right after the setup, a user makes a call in the name of each depositor of the setup. No call of the sequence leads to those accounts.
+/// Right after the setup, a user makes a call in the name of each depositor of the setup. No call of the sequence leads
+/// to those accounts.
 pub(crate) fn against_setup_deposits(lab: &Lab<'_>, call: &Transaction) -> Vec<Scenario> {
-    let attacks = lab.setup_deposits().filter(|deposit| deposit.is_at_rest).filter_map(|deposit| {
-        let call = own(&lab.harness.calls, call, users().rfind(|user| *user != deposit.holder)?);
-        let call = sized(lab, &Transaction { value: U256::ZERO, ..call }, deposit.amount);
-        Some(addressed(lab, &call, deposit.holder).into_iter().skip(1))
-    });
-    attacks.flatten().filter_map(|it| lab.scenario_of(vec![it])).collect()
+    let mut attacks = Vec::new();
+    for deposit in lab.setup_deposits().filter(|deposit| deposit.is_at_rest) {
+        let Some(attacker) = users().rfind(|user| *user != deposit.holder) else { continue };
+        let by_attacker = Transaction { value: U256::ZERO, ..own(&lab.harness.calls, call, attacker) };
+        let with_amount = sized(lab, &by_attacker, deposit.amount);
+        // The first variant passes only the attacker's own address.
+        for attack in addressed(lab, &with_amount, deposit.holder).into_iter().skip(1) {
+            attacks.extend(lab.scenario_of(vec![attack]));
+        }
+    }
+    attacks
 }
 
 /// One scenario for each user that the last call calls, in which that user reverts.
 pub(crate) fn refusals(lab: &Lab<'_>, scenario: &Scenario, run: &Run) -> Vec<Scenario> {
-    let called = run.calls.iter().filter(|call| call.kind != CallKind::Delegate).map(|call| call.target);
-    let others = BTreeSet::from_iter(called.filter(|it| is_user(*it) && *it != run.last().transaction.sender));
-    others
-        .into_iter()
-        .map(|other| lab.vary(scenario, &[React(scenario.last(), Some(Callback::new(other, CallbackAction::Revert)))]))
-        .collect()
+    let sender = run.last().transaction.sender;
+    let mut called_users = BTreeSet::new();
+    for call in &run.calls {
+        if call.kind != CallKind::Delegate && is_user(call.target) && call.target != sender {
+            called_users.insert(call.target);
+        }
+    }
+    let mut attacks = Vec::new();
+    for user in called_users {
+        let callback = Callback::new(user, CallbackAction::Revert);
+        attacks.push(lab.vary(scenario, &[React(scenario.last(), Some(callback))]));
+    }
+    attacks
 }
 
 /// One scenario per upcoming block, with all calls from `first` on in that block. A bet loses in some blocks, and no
 /// interest accrues in any.
 pub(crate) fn in_later_blocks(lab: &Lab<'_>, scenario: &Scenario, first: usize) -> Vec<Scenario> {
-    let in_block = |later: u8| {
-        let block = BlockWords { prevrandao: Some(keccak256([later]).into()), ..BlockWords::default() };
-        let wait = EnvStep { seconds: SECONDS * u64::from(later), blocks: later.into(), block };
+    let mut scenarios = Vec::new();
+    for blocks in 1..=BLOCKS {
+        let block = BlockWords { prevrandao: Some(keccak256([blocks]).into()), ..BlockWords::default() };
+        let wait = EnvStep { seconds: SECONDS * u64::from(blocks), blocks: blocks.into(), block };
         let attack = Select::At((first..scenario.calls.len()).collect());
-        lab.vary(scenario, &[Delay(attack, EnvStep::default()), Delay(Select::At(vec![first]), wait)])
-    };
-    (1..=BLOCKS).map(in_block).collect()
+        scenarios.push(lab.vary(scenario, &[Delay(attack, EnvStep::default()), Delay(Select::At(vec![first]), wait)]));
+    }
+    scenarios
 }

@@ -1,5 +1,6 @@
-//! Searches for an attacker's net gain around a call that moves assets. An attack opens a position, changes its value,
-//! and then takes the best-paying exits until the attacker has a profit.
+//! Builds the attacks that aim at a net gain around a call that moves assets. Some are a fixed pattern, such as a
+//! repeated claim. The others open a position, change its value, and then take the best-paying exits until the attacker
+//! has a profit. A judge decides whether an attack shows a bug.
 
 use super::{
     calls::{addressed, donation, leaves, moves, own, sent_by, sized, then, with_entries},
@@ -10,10 +11,10 @@ use super::{
     lab::Lab,
     ordinary::{Ordinary, UNIT},
 };
-use crate::experiment::{Asset, Run, Scenario, Term, Transfer};
+use crate::experiment::{Asset, Scenario, Term, Transfer};
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
-    input::{Callback, CallbackAction, EnvStep, InstanceId, Transaction, Value},
+    input::{CallId, Callback, CallbackAction, EnvStep, InstanceId, Transaction, Value},
     world::World,
 };
 
@@ -30,231 +31,376 @@ const SOONER: u64 = 64;
 /// A tenth of the whole tokens that each account starts with.
 const RESERVE: u64 = 100;
 
-/// An attack so far, and the contract and asset in which it is to be closed.
-type Open = (Scenario, InstanceId, Asset);
+/// An attack that has opened a position and not closed it yet.
+struct OpenAttack {
+    scenario: Scenario,
+    /// The contract in which the position is to be closed.
+    contract: InstanceId,
+    /// The asset that the exits must pay.
+    asset: Asset,
+}
+
+/// A payment that the last call makes.
+struct Payment {
+    recipient: Address,
+    asset: Asset,
+    amount: U256,
+}
 
 impl Ordinary {
     /// The attacker makes the last call with its own contract in place of each contract argument, or sends only the
     /// ether that was refunded.
     pub(crate) fn single_calls(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
         let call = own(&lab.harness.calls, self.last(), self.attacker);
-        let mut single = sized(lab, &call, U256::ONE);
-        let is_contract = |value: &Value| value.as_address().is_some_and(|it| self.scenario.start.has_code(it));
-        let contracts = Vec::from_iter(
-            leaves(&mut single).into_iter().enumerate().filter(|(_, it)| is_contract(it)).map(|(at, _)| at),
-        );
-        let mut calls = Vec::from_iter(contracts.into_iter().map(|at| {
-            let mut call = single.clone();
-            *leaves(&mut call)[at] = Value::Address(self.attacker);
-            call.gas_limit = None;
-            call.callback = Some(Box::new(Callback {
-                account: self.attacker,
-                action: CallbackAction::Answer,
-                answer: Some(U256::ONE),
-            }));
-            call
-        }));
+        let mut smallest = sized(lab, &call, U256::ONE);
+        let mut attacks = Vec::new();
+        for leaf_index in self.contract_arguments(&mut smallest) {
+            let with_own_contract = self.with_attacker_contract(&smallest, leaf_index);
+            attacks.push(self.instead(lab, &[with_own_contract]));
+        }
+
         let ledger = lab.runner.ledger(self.run.last());
-        let price = spent(ledger, self.last().sender).map_or(U256::ZERO, |it| it.1);
-        calls.extend((call.value > price).then(|| Transaction { value: call.value - price, ..call }));
-        calls.into_iter().map(|call| self.instead(lab, &[call])).collect()
+        let price = spent(ledger, self.last().sender).map_or(U256::ZERO, |(_, amount)| amount);
+        if call.value > price {
+            let underpaid = Transaction { value: call.value - price, ..call };
+            attacks.push(self.instead(lab, &[underpaid]));
+        }
+        attacks
+    }
+
+    /// The indices of the call's [`leaves`] that are addresses of contracts.
+    fn contract_arguments(&self, call: &mut Transaction) -> Vec<usize> {
+        let mut indices = Vec::new();
+        for (index, value) in leaves(call).into_iter().enumerate() {
+            if value.as_address().is_some_and(|address| self.scenario.start.has_code(address)) {
+                indices.push(index);
+            }
+        }
+        indices
+    }
+
+    /// The call with the attacker's contract in one argument. That contract returns 1 from every function.
+    fn with_attacker_contract(&self, call: &Transaction, leaf_index: usize) -> Transaction {
+        let mut attack = call.clone();
+        *leaves(&mut attack)[leaf_index] = Value::Address(self.attacker);
+        let callback = Callback { account: self.attacker, action: CallbackAction::Answer, answer: Some(U256::ONE) };
+        attack.callback = Some(Box::new(callback));
+        attack.gas_limit = None;
+        attack
     }
 
     /// The last call with the first array entry duplicated: in all arrays, which may be parallel, and in each array
     /// alone.
     pub(crate) fn doubled_entries(&self, lab: &Lab<'_>) -> Vec<Scenario> {
         let call = self.last();
-        let arrays = (0..call.arguments.len()).filter(|at| call.arguments[*at].as_array().is_some());
-        let doubled =
-            |only: Option<usize>| with_entries(call, &|at| 1 + usize::from(only.is_none_or(|only| only == at)));
-        [None].into_iter().chain(arrays.map(Some)).filter_map(doubled).map(|it| self.instead(lab, &[it])).collect()
+        let mut batches = Vec::from_iter(with_entries(call, &|_| 2));
+        for (doubled_index, argument) in call.arguments.iter().enumerate() {
+            if argument.as_array().is_some() {
+                batches.extend(with_entries(call, &|index| if index == doubled_index { 2 } else { 1 }));
+            }
+        }
+        batches.into_iter().map(|batch| self.instead(lab, &[batch])).collect()
     }
 
     /// Requests a payout twice, for its recipient and for another wallet.
     pub(crate) fn repetitions(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
-        let (table, mut last) = (&lab.harness.calls, Transaction { value: U256::ZERO, ..self.last().clone() });
-        let Some((recipient, asset, due)) = payout(lab.runner.ledger(self.run.last()), last.sender) else {
+        let sender = self.last().sender;
+        let Some((recipient, asset, amount)) = payout(lab.runner.ledger(self.run.last()), sender) else {
             return Vec::new();
         };
-        let (mut redirected, sender) = (last.clone(), last.sender);
-        redirected.replace_arguments(table, |word| {
-            (word == U256::from_be_slice(&recipient[..])).then(|| self.attacker.into_word().into())
-        });
-        if recipient != sender {
-            last.sender = self.attacker;
+        let payment = Payment { recipient, asset, amount };
+
+        // If the call pays another account than its sender, the attacker may be able to trigger it too.
+        let requester = if recipient == sender { sender } else { self.attacker };
+        let request = Transaction { sender: requester, value: U256::ZERO, ..self.last().clone() };
+        let mut attacks = self.requested_twice(lab, &request, &payment);
+
+        let recipient_word = U256::from_be_slice(recipient.as_slice());
+        let attacker_word = U256::from_be_slice(self.attacker.as_slice());
+        let mut redirected = Transaction { value: U256::ZERO, ..self.last().clone() };
+        redirected.replace_arguments(&lab.harness.calls, |word| (word == recipient_word).then_some(attacker_word));
+        if is_user(sender) && redirected.arguments != request.arguments {
+            attacks.extend(self.requested_twice(lab, &redirected, &payment));
         }
-        let is_redirected = is_user(sender) && redirected.arguments != last.arguments;
-        let calls = [last].into_iter().chain(is_redirected.then_some(redirected));
-        calls.flat_map(|call| self.repeated(lab, call, (recipient, asset, due))).collect()
+        attacks
     }
 
-    /// A payout twice, as it is and in two ways that leave the contract funds for the second request: after a donation or another
-    /// deposit, and after shorter waits, in which less of a reward accrues.
-    fn repeated(
+    /// A payout twice, as it is and in two ways that leave the contract funds for the second request: after a donation
+    /// or another deposit, and after shorter waits, in which less of a reward accrues.
+    fn requested_twice(&self, lab: &mut Lab<'_>, request: &Transaction, payment: &Payment) -> Vec<Scenario> {
+        let twice = [request.clone(), Transaction { env: EnvStep::default(), ..request.clone() }];
+        let plain = self.instead(lab, &twice);
+        let sooner = with_shorter_waits(&plain);
+        let has_waits = sooner.calls != plain.calls;
+        let mut attacks = vec![plain];
+
+        let mut funded = self.funding_calls(lab, request, payment);
+        if !funded.is_empty() {
+            funded.extend(twice);
+            attacks.push(self.instead(lab, &funded));
+        }
+        if has_waits {
+            attacks.push(sooner);
+        }
+        attacks
+    }
+
+    /// The calls that give the contract funds for one more payment: a donation, or else copies of the earlier deposits.
+    fn funding_calls(&self, lab: &mut Lab<'_>, request: &Transaction, payment: &Payment) -> Vec<Transaction> {
+        let contract = callee(&lab.harness.calls, request);
+        // A user's own donation would count as its stake.
+        let excluded = if is_user(payment.recipient) { payment.recipient } else { self.attacker };
+        match funding(lab, self.run.last(), (payment.asset, payment.amount), contract, excluded) {
+            Some(gift) => vec![gift],
+            None => self.copied_deposits(lab, [request.sender, payment.recipient, self.attacker]),
+        }
+    }
+
+    /// The earlier calls that deposit an asset, made again by an account that is not `involved`, and for itself.
+    fn copied_deposits(&self, lab: &mut Lab<'_>, involved: [Address; 3]) -> Vec<Transaction> {
+        let Some(depositor) = World::senders().into_iter().find(|account| !involved.contains(account)) else {
+            return Vec::new();
+        };
+        let mut deposits = Vec::new();
+        for record in &self.run.records[..self.scenario.last()] {
+            if spent(lab.runner.ledger(record), record.transaction.sender).is_some() {
+                deposits.push(own(&lab.harness.calls, &record.transaction, depositor));
+            }
+        }
+        deposits
+    }
+
+    /// After a claim, its sender passes its position to the attacker with each function that can, and the attacker
+    /// claims too.
+    pub(crate) fn handovers(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
+        let holder = self.last().sender;
+        let ledger = lab.runner.ledger(self.run.last());
+        let Some((asset, _)) = credited(ledger, holder) else { return Vec::new() };
+        if ledger.has_loss(&[holder]) {
+            return Vec::new();
+        }
+        let subject = lab.subject.id;
+        let position = Position::of(lab, &self.run, holder, subject, asset);
+        let claim = Transaction { env: EnvStep::default(), ..sent_by(&lab.harness.calls, self.last(), self.attacker) };
+        let mut attacks = Vec::new();
+        for call in calls_of_other_functions(lab, holder, claim.call) {
+            if let Some(transfer) = self.transfer_to_attacker(lab, &position, call) {
+                attacks.push(then(&self.scenario, &[transfer, claim.clone()]));
+            }
+        }
+        attacks
+    }
+
+    /// The first variant of a call that passes the position's amounts and the attacker's address, and has an effect.
+    fn transfer_to_attacker(
         &self,
         lab: &mut Lab<'_>,
-        last: Transaction,
-        (recipient, asset, due): (Address, Asset, U256),
-    ) -> Vec<Scenario> {
-        let table = &lab.harness.calls;
-        let twice = [last.clone(), Transaction { env: EnvStep::default(), ..last.clone() }];
-        let plain = self.instead(lab, &twice);
-        let mut sooner = plain.clone();
-        for EnvStep { seconds, blocks, .. } in sooner.calls.iter_mut().map(|call| &mut call.env) {
-            (*seconds, *blocks) = (seconds.div_ceil(SOONER), blocks.div_ceil(SOONER));
+        position: &Position<'_>,
+        call: Transaction,
+    ) -> Option<Transaction> {
+        let mut transfers = Vec::new();
+        for with_amount in position.forms(lab, call).concat() {
+            // The first variant passes only the sender's own address.
+            transfers.extend(addressed(lab, &with_amount, self.attacker).into_iter().skip(1));
         }
-        // A user's own donation would count as its stake.
-        let excluded = if is_user(recipient) { recipient } else { self.attacker };
-        let gift = funding(lab, self.run.last(), (asset, due), callee(table, &last), excluded);
-        let funds = gift.map_or_else(|| self.copied_deposits(lab, [last.sender, recipient]), |gift| vec![gift]);
-        let funded = (!funds.is_empty()).then(|| self.instead(lab, &[&funds[..], &twice].concat()));
-        let sooner = (sooner.calls != plain.calls).then_some(sooner);
-        [plain].into_iter().chain(funded).chain(sooner).collect()
-    }
-
-    /// The earlier calls that pay something in, made again by an account that is not `involved`, and for itself.
-    fn copied_deposits(&self, lab: &mut Lab<'_>, involved: [Address; 2]) -> Vec<Transaction> {
-        let is_free = |account: &Address| !involved.contains(account) && *account != self.attacker;
-        let Some(depositor) = World::senders().into_iter().find(is_free) else { return Vec::new() };
-        let table = &lab.harness.calls;
-        let earlier = self.run.records[..self.scenario.last()].iter();
-        let deposits = earlier.filter(|record| spent(lab.runner.ledger(record), record.transaction.sender).is_some());
-        deposits.map(|record| own(table, &record.transaction, depositor)).collect()
-    }
-
-    /// After a claim, its sender passes its position to the attacker with each function that can, and the attacker claims too.
-    pub(crate) fn handovers(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
-        let (table, holder, ledger) = (&lab.harness.calls, self.last().sender, lab.runner.ledger(self.run.last()));
-        let Some((asset, _)) = credited(ledger, holder).filter(|_| !ledger.has_loss(&[holder])) else {
-            return Vec::new();
-        };
-        let position = Position::of(lab, &self.run, holder, lab.subject.id, asset);
-        let claim = Transaction { env: EnvStep::default(), ..sent_by(table, self.last(), self.attacker) };
-        let others =
-            moves(lab, holder).into_iter().filter(|it| it.call.target == claim.call.target && it.call != claim.call);
-        let handovers = others.filter_map(|call| {
-            let forms = position.forms(lab, call).concat();
-            let calls =
-                Vec::from_iter(forms.iter().flat_map(|form| addressed(lab, form, self.attacker).into_iter().skip(1)));
-            calls.into_iter().find(|it| lab.after(&self.run, it).is_some_and(|it| has_effect(it.last())))
-        });
-        handovers.map(|handover| then(&self.scenario, &[handover, claim.clone()])).collect()
+        transfers.into_iter().find(|transfer| lab.after(&self.run, transfer).is_some_and(|run| has_effect(run.last())))
     }
 
     /// The attacker, who has no position, twice asks each function for one unit of each asset that the last call moved.
     pub(crate) fn exits_without_position(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
-        let moved = lab.runner.ledger(self.run.last()).entries().filter(|entry| entry.1 == self.last().sender);
-        let exits = moved.flat_map(|(asset, ..)| {
-            Position::of(lab, &self.run, self.attacker, lab.subject.id, asset).exits(lab, EnvStep::default())
-        });
-        exits.map(|exit| then(&self.scenario, &[exit.call.clone(), exit.call])).collect()
+        let subject = lab.subject.id;
+        let ledger = lab.runner.ledger(self.run.last());
+        let mut attacks = Vec::new();
+        for (asset, account, _) in ledger.entries() {
+            if account != self.last().sender {
+                continue;
+            }
+            let position = Position::of(lab, &self.run, self.attacker, subject, asset);
+            for exit in position.exits(lab, EnvStep::default()) {
+                attacks.push(then(&self.scenario, &[exit.call.clone(), exit.call]));
+            }
+        }
+        attacks
     }
 
     /// If the last call is a deposit, the attacker front-runs it with a minimal deposit and a donation.
     pub(crate) fn first_deposits(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
-        let call = own(&lab.harness.calls, self.last(), self.attacker);
-        let stake = spent(lab.runner.ledger(self.run.last()), self.last().sender);
-        Vec::from_iter(stake.and_then(|(asset, amount)| self.sandwich(lab, &call, asset, amount)))
+        let Some((asset, amount)) = spent(lab.runner.ledger(self.run.last()), self.last().sender) else {
+            return Vec::new();
+        };
+        let deposit = own(&lab.harness.calls, self.last(), self.attacker);
+        Vec::from_iter(self.sandwich(lab, &deposit, asset, amount))
     }
 
     /// The attacks of several calls that end with a gain.
     pub(crate) fn trades(&self, lab: &mut Lab<'_>) -> Vec<Scenario> {
-        let (sender, call) = (self.last().sender, own(&lab.harness.calls, self.last(), self.attacker));
-        let ledger = lab.runner.ledger(self.run.last());
-        // A price that is rounded down to nothing is still a stake.
-        let free = || {
-            Transfer::all(&self.run.last().outcome.logs).find(|it| it.from == sender).map(|it| (it.asset, U256::ZERO))
+        let call = own(&lab.harness.calls, self.last(), self.attacker);
+        let stake = self.stake_of_last_call(lab);
+        let bought = received(lab.runner.ledger(self.run.last()), self.last().sender);
+        // The contract must be able to pay for the trade after the price has moved.
+        let small_trade = match stake {
+            Some((_, amount)) if !amount.is_zero() => sized(lab, &call, amount.div_ceil(U256::from(PRICE_MOVE))),
+            _ => call.clone(),
         };
-        let (stake, bought) = (spent(ledger, sender).or_else(free), received(ledger, sender));
-        let small = stake
-            .filter(|it| !it.1.is_zero())
-            .map_or(call.clone(), |it| sized(lab, &call, it.1.div_ceil(U256::from(PRICE_MOVE))));
-        let mut open = Vec::new();
-        if let Some((bought, _)) = bought {
-            open.extend(
-                self.pushed_prices(lab, &small, [bought, stake.map_or(Asset::Ether, |it| it.0)]).unwrap_or_default(),
-            );
+
+        let mut open_attacks = Vec::new();
+        if let Some((bought_asset, _)) = bought {
+            let sold_asset = stake.map_or(Asset::Ether, |(asset, _)| asset);
+            open_attacks.extend(self.price_manipulations(lab, &small_trade, bought_asset, sold_asset));
         }
-        if let Some((asset, amount)) = stake.filter(|_| has_effect(self.run.last())) {
-            let entered = then(&self.scenario, &[small]);
-            let detours = detours(lab, &entered, asset).unwrap_or_default();
-            let special = self.with_reserves(lab, &call).or_else(|| self.sandwich(lab, &call, asset, amount));
-            open.extend([entered].into_iter().chain(special).chain(detours).map(|it| (it, lab.subject.id, asset)));
+        if let Some((asset, amount)) = stake
+            && has_effect(self.run.last())
+        {
+            let entered = then(&self.scenario, &[small_trade]);
+            let with_detours = detours(lab, &entered, asset);
+            let prepared = self.with_reserves(lab, &call).or_else(|| self.sandwich(lab, &call, asset, amount));
+            for scenario in [entered].into_iter().chain(prepared).chain(with_detours) {
+                open_attacks.push(OpenAttack { scenario, contract: lab.subject.id, asset });
+            }
         }
-        open.into_iter().filter_map(|open| close(lab, open, self.attacker)).collect()
+        open_attacks.into_iter().filter_map(|attack| attack.close(lab, self.attacker)).collect()
     }
 
-    /// A large trade on each contract that the call consults, if the call then pays more of the first asset.
-    fn pushed_prices(&self, lab: &mut Lab<'_>, call: &Transaction, assets: [Asset; 2]) -> Option<Vec<Open>> {
-        let table = &lab.harness.calls;
-        let honest = lab.success(&self.instead(lab, std::slice::from_ref(call)), &[])?;
-        let paid = |lab: &mut Lab<'_>, run: &Run| lab.runner.ledger(run.last()).taken(assets[0], &[self.attacker]);
-        let is_consulted =
-            |it: &Transaction| honest.calls.iter().any(|node| node.depth > 0 && node.target == callee(table, it));
-        let pushes = moves(lab, self.attacker)
-            .into_iter()
-            .filter(is_consulted)
-            .flat_map(|push| assets.map(|asset| (push.clone(), asset)));
-        let pushed = pushes.filter_map(|(push, asset)| {
-            let reserve = Term::holding(asset, callee(table, &push)).value(&mut lab.runner, honest.last())?;
-            let open = self.instead(lab, &[sized(lab, &push, reserve.saturating_mul(U256::from(PUSH))), call.clone()]);
-            let run = lab.success(&open, &[]).filter(|run| paid(lab, run) > paid(lab, &honest))?;
-            let (stake, _) = spent(lab.runner.ledger(&run.records[open.last() - 1]), self.attacker)?;
-            Some((open, push.call.target, stake))
-        });
-        Some(pushed.collect())
+    /// The asset that the last call's sender pays, and how much. A price that is rounded down to nothing is still a
+    /// stake.
+    fn stake_of_last_call(&self, lab: &mut Lab<'_>) -> Option<(Asset, U256)> {
+        let record = self.run.last();
+        let sender = record.transaction.sender;
+        if let Some(stake) = spent(lab.runner.ledger(record), sender) {
+            return Some(stake);
+        }
+        let transfer = Transfer::all(&record.outcome.logs).find(|transfer| transfer.from == sender)?;
+        Some((transfer.asset, U256::ZERO))
+    }
+
+    /// A large trade on each contract that `call` consults, if `call` then pays more of the asset that it buys.
+    fn price_manipulations(
+        &self,
+        lab: &mut Lab<'_>,
+        call: &Transaction,
+        bought: Asset,
+        sold: Asset,
+    ) -> Vec<OpenAttack> {
+        let at_fair_price = self.instead(lab, std::slice::from_ref(call));
+        let Some(fair_run) = lab.success(&at_fair_price, &[]) else { return Vec::new() };
+        let mut attacks = Vec::new();
+        for trade in moves(lab, self.attacker) {
+            let market = callee(&lab.harness.calls, &trade);
+            let is_consulted = fair_run.calls.iter().any(|node| node.depth > 0 && node.target == market);
+            if !is_consulted {
+                continue;
+            }
+            // The function may take either asset, so it is tried with a multiple of each reserve.
+            for asset in [bought, sold] {
+                let Some(reserve) = Term::holding(asset, market).value(&mut lab.runner, fair_run.last()) else {
+                    continue;
+                };
+                let large_trade = sized(lab, &trade, reserve.saturating_mul(U256::from(PUSH)));
+                let scenario = self.instead(lab, &[large_trade, call.clone()]);
+                let Some(run) = lab.success(&scenario, &[]) else { continue };
+                let manipulated_payout = lab.runner.ledger(run.last()).taken(bought, &[self.attacker]);
+                let fair_payout = lab.runner.ledger(fair_run.last()).taken(bought, &[self.attacker]);
+                if manipulated_payout <= fair_payout {
+                    continue;
+                }
+                let trade_ledger = lab.runner.ledger(&run.records[scenario.last() - 1]);
+                if let Some((staked_asset, _)) = spent(trade_ledger, self.attacker) {
+                    attacks.push(OpenAttack { scenario, contract: trade.call.target, asset: staked_asset });
+                }
+            }
+        }
+        attacks
     }
 
     /// A trade in a market that first gets plenty of both tokens. The fuzzer's own reserves are mostly lopsided.
     fn with_reserves(&self, lab: &Lab<'_>, call: &Transaction) -> Option<Scenario> {
-        let (transfers, reserve) =
-            (Vec::from_iter(Transfer::all(&self.run.last().outcome.logs)), UNIT * U256::from(RESERVE));
-        let paid = transfers.iter().find(|transfer| transfer.from == self.last().sender)?;
-        let bought = transfers.iter().find(|transfer| transfer.from == paid.to && transfer.asset != paid.asset)?;
-        let [first, second] = [paid, bought].map(|it| donation(lab, it.asset, (World::owner(), paid.to), reserve));
-        Some(self.instead(lab, &[first?, second?, sized(lab, call, reserve / U256::from(PRICE_MOVE))]))
+        let transfers = Vec::from_iter(Transfer::all(&self.run.last().outcome.logs));
+        let sold = transfers.iter().find(|transfer| transfer.from == self.last().sender)?;
+        let market = sold.to;
+        let bought = transfers.iter().find(|transfer| transfer.from == market && transfer.asset != sold.asset)?;
+
+        let reserve = UNIT * U256::from(RESERVE);
+        let sold_reserve = donation(lab, sold.asset, (World::owner(), market), reserve)?;
+        let bought_reserve = donation(lab, bought.asset, (World::owner(), market), reserve)?;
+        let trade = sized(lab, call, reserve / U256::from(PRICE_MOVE));
+        Some(self.instead(lab, &[sold_reserve, bought_reserve, trade]))
     }
 
-    /// The smallest deposit and a donation before the first deposit of another account.
-    fn sandwich(&self, lab: &mut Lab<'_>, call: &Transaction, asset: Asset, amount: U256) -> Option<Scenario> {
-        let (table, contract) = (&lab.harness.calls, callee(&lab.harness.calls, call));
-        let gift = donation(lab, asset, (self.attacker, contract), amount >> 1_usize)?;
-        let around = [sized(lab, call, U256::ONE), gift, own(table, call, self.last().sender)];
-        let earlier = self.run.records[..self.scenario.last()].iter();
-        let empty = earlier.filter(|it| {
-            let ledger = lab.runner.ledger(it);
-            ledger.change(asset, self.attacker).is_positive() || ledger.entries().all(|entry| entry.0 != asset)
-        });
-        Some(Scenario::new(self.scenario.start.clone(), empty.map(|it| it.transaction.clone()).chain(around).collect()))
+    /// The attacker's smallest deposit and a donation of half of `amount`, before the first deposit of another account.
+    fn sandwich(&self, lab: &mut Lab<'_>, deposit: &Transaction, asset: Asset, amount: U256) -> Option<Scenario> {
+        let table = &lab.harness.calls;
+        let gift = donation(lab, asset, (self.attacker, callee(table, deposit)), amount >> 1_usize)?;
+        let smallest_deposit = sized(lab, deposit, U256::ONE);
+        let victim_deposit = own(table, deposit, self.last().sender);
+
+        // The vault must be empty, so an earlier call may move the asset only to fund the attacker.
+        let mut calls = Vec::new();
+        for record in &self.run.records[..self.scenario.last()] {
+            let ledger = lab.runner.ledger(record);
+            let funds_attacker = ledger.change(asset, self.attacker).is_positive();
+            let moves_asset = ledger.entries().any(|(moved, ..)| moved == asset);
+            if funds_attacker || !moves_asset {
+                calls.push(record.transaction.clone());
+            }
+        }
+        calls.extend([smallest_deposit, gift, victim_deposit]);
+        Some(Scenario::new(self.scenario.start.clone(), calls))
     }
+}
+
+impl OpenAttack {
+    /// Appends the best-paying exit until the attacker has a profit.
+    fn close(self, lab: &mut Lab<'_>, attacker: Address) -> Option<Scenario> {
+        let mut attack = self.scenario;
+        let mut run = lab.success(&attack, &[])?;
+        for _ in 0..MAX_EXITS {
+            let position = Position::of(lab, &run, attacker, self.contract, self.asset);
+            let best_exit = position.exits(lab, EnvStep::default()).pop()?;
+            attack.calls.push(best_exit.call);
+            if gain(lab, &attack).is_some() {
+                return Some(attack);
+            }
+            run = lab.success(&attack, &[])?;
+        }
+        None
+    }
+}
+
+fn with_shorter_waits(scenario: &Scenario) -> Scenario {
+    let mut sooner = scenario.clone();
+    for call in &mut sooner.calls {
+        call.env.seconds = call.env.seconds.div_ceil(SOONER);
+        call.env.blocks = call.env.blocks.div_ceil(SOONER);
+    }
+    sooner
+}
+
+/// One call by `sender` of each other function of the contract that has `function`.
+fn calls_of_other_functions(lab: &Lab<'_>, sender: Address, function: CallId) -> Vec<Transaction> {
+    let mut calls = moves(lab, sender);
+    calls.retain(|other| other.call.target == function.target && other.call != function);
+    calls
 }
 
 /// The open position followed by a call that uses the position without spending the asset, such as a loan or a
 /// self-transfer.
-fn detours(lab: &mut Lab<'_>, open: &Scenario, asset: Asset) -> Option<Vec<Scenario>> {
-    let run = lab.success(open, &[])?;
-    let Transaction { sender, call: opening, .. } = run.last().transaction;
-    let position = Position::of(lab, &run, sender, opening.target, asset);
-    let others = moves(lab, sender).into_iter().filter(|it| it.call.target == opening.target && it.call != opening);
-    let detours = others.filter_map(|call| {
-        let sizes = position.forms(lab, call).into_iter().next()?;
-        let (call, done) = sizes.into_iter().find_map(|call| lab.after(&run, &call).map(|done| (call, done)))?;
-        let is_free = !lab.runner.ledger(done.last()).change(asset, sender).is_negative();
-        (is_free && has_effect(done.last())).then(|| then(open, &[call]))
-    });
-    Some(detours.take(MAX_DETOURS).collect())
-}
-
-/// Appends the best-paying exit until the attacker has a profit.
-fn close(lab: &mut Lab<'_>, (mut attack, contract, asset): Open, attacker: Address) -> Option<Scenario> {
-    let mut run = lab.success(&attack, &[])?;
-    for _ in 0..MAX_EXITS {
-        let best = Position::of(lab, &run, attacker, contract, asset).exits(lab, EnvStep::default()).pop()?;
-        attack.calls.push(best.call);
-        if gain(lab, &attack).is_some() {
-            return Some(attack);
+fn detours(lab: &mut Lab<'_>, entered: &Scenario, asset: Asset) -> Vec<Scenario> {
+    let Some(run) = lab.success(entered, &[]) else { return Vec::new() };
+    let opening = &run.last().transaction;
+    let position = Position::of(lab, &run, opening.sender, opening.call.target, asset);
+    let mut scenarios = Vec::new();
+    for call in calls_of_other_functions(lab, opening.sender, opening.call) {
+        let Some(by_falling_amount) = position.forms(lab, call).into_iter().next() else { continue };
+        let Some(detour_run) = by_falling_amount.iter().find_map(|variant| lab.after(&run, variant)) else { continue };
+        let detour = detour_run.last();
+        let spends_asset = lab.runner.ledger(detour).change(asset, opening.sender).is_negative();
+        if spends_asset || !has_effect(detour) {
+            continue;
         }
-        run = lab.success(&attack, &[])?;
+        scenarios.push(then(entered, std::slice::from_ref(&detour.transaction)));
+        if scenarios.len() == MAX_DETOURS {
+            break;
+        }
     }
-    None
+    scenarios
 }

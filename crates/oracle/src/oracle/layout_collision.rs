@@ -13,7 +13,7 @@ use super::{
 use crate::witness::{Cause, Evidence, Getter, Place, PlaceKind, Replay, Violation};
 use alloy_primitives::{Address, U256};
 use bellwether_evm::{
-    code::{Derivation, Layout, Programs, Stage},
+    code::{Derivation, Layout, Programs, Stage, StorageField},
     evm::{FailureKind, Instruments},
 };
 use bellwether_source::compile::{Build, ContractId, SourceRange};
@@ -48,109 +48,190 @@ impl Oracle for LayoutCollision {
     }
 
     fn needs_on(&self, build: &Build, programs: &Programs) -> Needs {
-        let proxies = build.contract_ids().filter(|id| is_proxy(build, programs, *id));
-        let layouts = proxies.filter_map(|id| programs.layout(build, id));
-        let delegated_writes = build.derived("slots of proxies", || {
-            layouts.flat_map(|layout| layout.slots(MAX_SLOTS)).collect::<BTreeSet<U256>>()
-        });
+        let delegated_writes = build.derived("slots of proxies", || slots_of_proxies(build, programs));
         Needs { instruments: Instruments { delegated_writes, ..Instruments::default() }, ..Needs::default() }
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {
-        let failures = execution.observation().failures.iter().enumerate();
-        for (index, failure) in failures {
+        for (index, failure) in execution.observation().failures.iter().enumerate() {
             let FailureKind::DelegatedWrite { account, slot, derivation } = failure.kind else { continue };
-            let before = execution.before().slot(account, slot);
-            let now = execution.slot_after(account, slot);
-            let code = execution.programs.get(failure.program).contract;
-            if let Some((own, written)) = collision(execution, account, code, (slot, derivation, before ^ now)) {
-                let is_foreign = execution.build.source(own.0).foreign;
-                let (source, span) = if is_foreign { written } else { own };
-                let place = Place { source, span, kind: PlaceKind::Span };
-                violations.add_failure(index, place, Cause::Collision(own, written));
-            }
+            let write = DelegatedWrite {
+                account,
+                implementation: execution.programs.get(failure.program).contract,
+                slot,
+                derivation,
+                changed_bits: execution.before().slot(account, slot) ^ execution.slot_after(account, slot),
+            };
+            let Some((proxy_variable, written_variable)) = write.colliding_variables(execution) else { continue };
+            // The user cannot edit a proxy that belongs to a dependency.
+            let (proxy_source, _) = proxy_variable;
+            let is_dependency = execution.build.source(proxy_source).foreign;
+            let (source, span) = if is_dependency { written_variable } else { proxy_variable };
+            let place = Place { source, span, kind: PlaceKind::Span };
+            violations.add_failure(index, place, Cause::Collision(proxy_variable, written_variable));
         }
     }
 
     fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let Cause::Collision(own, _) = violation.cause else { return None };
-        let (build, programs) = (&trial.harness().build, &trial.harness().programs);
-        let of = |id: ContractId| programs.layout(build, id);
-        let declares = |layout: &Arc<Layout>| layout.fields.iter().any(|field| field.declaration == Some(own));
-        let proxies = build.contract_ids().filter(|id| is_proxy(build, programs, *id)).filter_map(of);
-        let variable = proxies
-            .filter(declares)
-            .find_map(|layout| layout.fields.iter().find(|field| field.declaration == Some(own)).cloned())?;
-        let is_intended = |id: ContractId| {
-            let is_other =
-                !build.is_wrapper(id) && build.contract(id).is_deployable() && !is_proxy(build, programs, id);
-            is_other && of(id).is_some_and(|layout| layout.fields.iter().any(|field| field.is_same(&variable)))
-        };
+        let Cause::Collision(declaration, _) = violation.cause else { return None };
+        let build = &trial.harness().build;
+        let programs = &trial.harness().programs;
+        let variable = variable_of_proxy(build, programs, declaration)?;
+        if has_matching_implementation(build, programs, &variable) {
+            return None;
+        }
         let because = "Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites \
                        the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both \
                        contracts.";
-        (!build.contract_ids().any(is_intended)).then(|| Weight::always(because))
+        Some(Weight::always(because))
     }
 
     fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        let (build, calls) = (&replay.harness.build, &replay.harness.calls);
-        let Cause::Collision(own, written) = violation.cause else {
+        let Cause::Collision(proxy_variable, written_variable) = violation.cause else {
             return Err("the layouts have not been compared on this build yet");
         };
-        let slots = replay.failures.iter().filter_map(|failure| match failure.kind {
-            FailureKind::DelegatedWrite { account, slot, .. } => Some((account, calls.at(account)?, slot)),
-            _ => None,
-        });
-        let slots: Vec<(Address, InstanceId, U256)> = slots.collect();
-        let proxies: BTreeSet<InstanceId> = slots.iter().map(|(_, proxy, _)| *proxy).collect();
-        let [own, written] = [own, written].map(|(source, span)| build.source(source).ast.declared(span));
-        let getters = own.into_iter().flat_map(|(name, _)| {
-            let of = |proxy| Getter::candidates(replay, proxy, name, written.map(|(name, _)| name));
-            proxies.iter().copied().flat_map(of).collect::<Vec<_>>()
-        });
-        let mut shows = getters.into_iter().filter(|getter| replay.alters(getter)).map(Evidence::Alters);
-        let mut shared = slots.iter().filter(|(account, _, slot)| replay.own_slots.contains(&(*account, *slot)));
-        let shares = || shared.next().map(|(_, proxy, slot)| Evidence::Shares(*proxy, *slot));
-        shows.next().or_else(shares).ok_or("nothing reads the proxy's variable")
+        let slots = written_slots(replay);
+        if let Some(getter) = altered_getter(replay, &slots, proxy_variable, written_variable) {
+            return Ok(Evidence::Alters(getter));
+        }
+        match slots.iter().find(|written| replay.own_slots.contains(&(written.account, written.slot))) {
+            Some(shared) => Ok(Evidence::Shares(shared.proxy, shared.slot)),
+            None => Err("nothing reads the proxy's variable"),
+        }
     }
+}
+
+/// A write to an account's storage by the code of another contract.
+struct DelegatedWrite {
+    account: Address,
+    implementation: ContractId,
+    slot: U256,
+    /// How the slot is hashed from a variable's own slot, for an entry of a mapping or an array.
+    derivation: Option<Derivation>,
+    /// The bits of the slot that the transaction changed.
+    changed_bits: U256,
+}
+
+impl DelegatedWrite {
+    /// The declarations of the proxy's variable and of the implementation's variable that share the changed bits.
+    fn colliding_variables(&self, execution: &Execution<'_>) -> Option<(SourceRange, SourceRange)> {
+        let build = execution.build;
+        let programs = execution.programs;
+        let matching_programs = programs.recognise(&execution.before().code(self.account), Stage::Runtime);
+        let proxy = programs.get(*matching_programs.first()?).contract;
+        if self.changed_bits.is_zero() || proxy == self.implementation || !is_proxy(build, programs, proxy) {
+            return None;
+        }
+        let proxy_layout = programs.layout(build, proxy)?;
+        let implementation_layout = programs.layout(build, self.implementation)?;
+        if let Some(derivation) = &self.derivation {
+            return proxy_layout.derived_collision(&implementation_layout, self.slot, derivation, self.changed_bits);
+        }
+        let (proxy_leaf, written_leaf) =
+            proxy_layout.collision(&implementation_layout, self.slot, self.changed_bits)?;
+        Some((proxy_leaf.declaration?, written_leaf.declaration?))
+    }
+}
+
+/// A slot of a proxy that a replay writes under DELEGATECALL.
+struct WrittenSlot {
+    account: Address,
+    proxy: InstanceId,
+    slot: U256,
+}
+
+/// The slots that a replay writes under DELEGATECALL, in the world's instances.
+fn written_slots(replay: &Replay<'_>) -> Vec<WrittenSlot> {
+    let mut slots = Vec::new();
+    for failure in &replay.failures {
+        if let FailureKind::DelegatedWrite { account, slot, .. } = failure.kind
+            && let Some(proxy) = replay.harness.calls.at(account)
+        {
+            slots.push(WrittenSlot { account, proxy, slot });
+        }
+    }
+    slots
+}
+
+/// A getter of the proxy's variable that returns another value after the replayed call.
+fn altered_getter(
+    replay: &Replay<'_>,
+    slots: &[WrittenSlot],
+    proxy_variable: SourceRange,
+    written_variable: SourceRange,
+) -> Option<Getter> {
+    let name = variable_name(&replay.harness.build, proxy_variable)?;
+    let written_name = variable_name(&replay.harness.build, written_variable);
+    let proxies = BTreeSet::from_iter(slots.iter().map(|written| written.proxy));
+    let mut getters = Vec::new();
+    for proxy in proxies {
+        getters.extend(Getter::candidates(replay, proxy, name, written_name));
+    }
+    getters.into_iter().find(|getter| replay.alters(getter))
+}
+
+fn variable_name(build: &Build, declaration: SourceRange) -> Option<&str> {
+    let (source, span) = declaration;
+    let (name, _) = build.source(source).ast.declared(span)?;
+    Some(name)
+}
+
+/// The slots in which the build's proxies keep their own variables.
+fn slots_of_proxies(build: &Build, programs: &Programs) -> BTreeSet<U256> {
+    proxy_layouts(build, programs).flat_map(|layout| layout.slots(MAX_SLOTS)).collect()
+}
+
+/// The state variable with this declaration, in the first proxy that has it.
+fn variable_of_proxy(build: &Build, programs: &Programs, declaration: SourceRange) -> Option<StorageField> {
+    for layout in proxy_layouts(build, programs) {
+        if let Some(field) = layout.fields.iter().find(|field| field.declaration == Some(declaration)) {
+            return Some(field.clone());
+        }
+    }
+    None
+}
+
+fn proxy_layouts(build: &Build, programs: &Programs) -> impl Iterator<Item = Arc<Layout>> {
+    let proxies = build.contract_ids().filter(move |id| is_proxy(build, programs, *id));
+    proxies.filter_map(move |id| programs.layout(build, id))
+}
+
+/// Whether a contract that is no proxy has the proxy's variable too, and so may be the intended implementation.
+fn has_matching_implementation(build: &Build, programs: &Programs, variable: &StorageField) -> bool {
+    for id in build.contract_ids() {
+        if build.is_wrapper(id) || !build.contract(id).is_deployable() || is_proxy(build, programs, id) {
+            continue;
+        }
+        let Some(layout) = programs.layout(build, id) else { continue };
+        if layout.fields.iter().any(|field| field.is_same(variable)) {
+            return true;
+        }
+    }
+    false
 }
 
 /// Whether a contract looks like a proxy: it uses DELEGATECALL, and has a fallback function or a constructor that takes
 /// an address or creates a contract.
 fn is_proxy(build: &Build, programs: &Programs, id: ContractId) -> bool {
     let contract = build.contract(id);
-    let takes_code = contract
-        .abi
-        .constructor
-        .as_ref()
-        .is_some_and(|constructor| constructor.inputs.iter().any(|input| input.ty == "address"));
-    let makes_code = || {
-        let made = programs.embedded(programs.id(id, Stage::Creation)).iter();
-        made.map(|made| programs.get(*made)).any(|program| program.stage == Stage::Creation && program.contract != id)
-    };
-    (contract.abi.fallback.is_some() || takes_code || makes_code())
-        && contract.is_deployable()
-        && programs.get(programs.id(id, Stage::Runtime)).has_opcode(opcode::DELEGATECALL)
+    let may_have_implementation =
+        contract.abi.fallback.is_some() || constructor_takes_address(build, id) || embeds_other_contract(programs, id);
+    if !may_have_implementation || !contract.is_deployable() {
+        return false;
+    }
+    programs.get(programs.id(id, Stage::Runtime)).has_opcode(opcode::DELEGATECALL)
 }
 
-/// The declarations of the proxy's variable and of the implementation's variable that share the changed bytes of a
-/// slot.
-fn collision(
-    execution: &Execution<'_>,
-    account: Address,
-    code: ContractId,
-    (slot, derivation, bytes): (U256, Option<Derivation>, U256),
-) -> Option<(SourceRange, SourceRange)> {
-    let (build, programs) = (execution.build, execution.programs);
-    let of_account = programs.recognise(&execution.before().code(account), Stage::Runtime);
-    let proxy = of_account.first().map(|id| programs.get(*id).contract)?;
-    if bytes.is_zero() || proxy == code || !is_proxy(build, programs, proxy) {
-        return None;
-    }
-    let (own, other) = (programs.layout(build, proxy)?, programs.layout(build, code)?);
-    if let Some(derivation) = derivation {
-        return own.derived_collision(&other, slot, &derivation, bytes);
-    }
-    let (own, written) = own.collision(&other, slot, bytes)?;
-    Some((own.declaration?, written.declaration?))
+fn constructor_takes_address(build: &Build, id: ContractId) -> bool {
+    let Some(constructor) = &build.contract(id).abi.constructor else { return false };
+    constructor.inputs.iter().any(|input| input.ty == "address")
+}
+
+/// Whether a contract's creation code contains that of another contract, as it does for a `new` expression.
+fn embeds_other_contract(programs: &Programs, id: ContractId) -> bool {
+    let creation_code = programs.id(id, Stage::Creation);
+    programs.embedded(creation_code).iter().any(|embedded| {
+        let program = programs.get(*embedded);
+        program.stage == Stage::Creation && program.contract != id
+    })
 }

@@ -1,4 +1,5 @@
-//! Gain by a first depositor that inflates the share price.
+//! Judges share inflation: the attacker makes a tiny first deposit in a vault and donates to it, which raises the share
+//! price so far that the victim's deposit is rounded down to few shares or none.
 
 use super::control::Cause;
 use crate::{
@@ -8,7 +9,7 @@ use crate::{
         gain::{Gain, gain},
         numbers,
     },
-    experiment::{Intervention::Drop, Law, Scenario, Select, Term, magnitude},
+    experiment::{Asset, Intervention::Drop, Law, Scenario, Select, Term, magnitude},
     judge::judgement::{HELD, Judgement, judged},
     witness::{Checked::Violated, Witness},
 };
@@ -23,69 +24,128 @@ const VICTIM_SHARE: u64 = 10;
 /// A sandwich: the attacker captures part of a deposit that has no slippage limit. Depositing first, without the
 /// attacker's other calls, does not yield that gain.
 pub(super) fn sandwich(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
-    let (table, enter) = (&lab.harness.calls, &scenario.calls[from]);
-    let [at] = Vec::from_iter((from..scenario.last()).filter(|at| scenario.calls[*at].sender != enter.sender))[..]
-    else {
-        return None;
-    };
-    let deposit = Some(&found.run.records[at]).filter(|it| it.transaction.call == enter.call)?;
-    let (asset, deposited) = spent(lab.runner.ledger(deposit), deposit.transaction.sender)?;
-    // A payment that the contract does not credit buys no shares.
-    if !account_storage::is_booked(deposit, asset) {
+    let first_deposit = &scenario.calls[from];
+    let attacker = first_deposit.sender;
+    let calls_of_others = Vec::from_iter((from..scenario.last()).filter(|at| scenario.calls[*at].sender != attacker));
+    let [victim_at] = calls_of_others[..] else { return None };
+    let victim_deposit = &found.run.records[victim_at];
+    if victim_deposit.transaction.call != first_deposit.call {
         return None;
     }
-    let is_large = |it: &Gain| it.asset == asset && it.amount > deposited / U256::from(VICTIM_SHARE);
-    let others = Vec::from_iter((from + 1..at).filter(|it| scenario.calls[*it].call != enter.call));
-    let mut needs = |calls| !gain(lab, &lab.vary(scenario, &[Drop(Select::At(calls))])).is_some_and(|it| is_large(&it));
-    (!has_limit(table, enter) && is_large(found) && needs(others) && needs(vec![at])).then_some((
-        INFLATION,
-        from,
-        VIRTUAL_SHARES,
-    ))
+    let (asset, deposited) = spent(lab.runner.ledger(victim_deposit), victim_deposit.transaction.sender)?;
+    // A payment that the contract does not credit buys no shares.
+    if !account_storage::is_booked(victim_deposit, asset) {
+        return None;
+    }
+    if has_slippage_limit(&lab.harness.calls, first_deposit) || !exceeds_fee(found, asset, deposited) {
+        return None;
+    }
+
+    // The gain must need both the calls that move the price and the victim's deposit.
+    let price_moves = Vec::from_iter((from + 1..victim_at).filter(|at| scenario.calls[*at].call != first_deposit.call));
+    for dropped in [price_moves, vec![victim_at]] {
+        let control = lab.vary(scenario, &[Drop(Select::At(dropped))]);
+        if gain(lab, &control).is_some_and(|remaining| exceeds_fee(&remaining, asset, deposited)) {
+            return None;
+        }
+    }
+    Some((INFLATION, from, VIRTUAL_SHARES))
 }
 
-/// The attacker's deposit and donation leave the last depositor, who pays more than both, with no more shares than the attacker.
-/// No exit is needed, so this also judges a vault that queues its withdrawals.
+/// Whether a gain is too large a part of the victim's deposit to be a fee.
+fn exceeds_fee(found: &Gain, asset: Asset, deposited: U256) -> bool {
+    found.asset == asset && found.amount > deposited / U256::from(VICTIM_SHARE)
+}
+
+/// The attacker's deposit and donation leave the last depositor, who pays more than both, with no more shares than the
+/// attacker. No exit is needed, so this also judges a vault that queues its withdrawals.
 pub(crate) fn dilution(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
-    judged(lab, |lab| {
-        let (table, [.., enter, gift, deposit]) = (&lab.harness.calls, &scenario.calls[..]) else { return None };
-        let (attacker, victim, from) = (enter.sender, deposit.sender, scenario.last() - 2);
-        let is_fair = is_user(attacker)
-            && (gift.sender, enter.call, enter.call.target) == (attacker, deposit.call, lab.subject.id)
-            && attacker != victim
-            && (lab.subject.is_of_other_token(gift.call) || table.function(gift.call).kind == FunctionKind::Receive)
-            && !has_limit(table, deposit)
-            && scenario.calls.iter().all(|call| is_plain(table, call));
-        let run = is_fair
-            .then(|| lab.success(scenario, &[]))?
-            .filter(|run| run.records.iter().all(|record| !lab.is_setting(record)))?;
-        let (own, ledger) = (lab.ledger_of(&run, attacker), lab.runner.ledger(run.last()));
-        let (shares, held) = credited(&own, attacker).filter(|_| received(&own, attacker).is_none())?;
-        let ((asset, cost), got) = (spent(&own, attacker)?, magnitude(ledger.change(shares, victim)));
-        let paid = spent(ledger, victim).filter(|it| it.0 == asset && it.1 > cost.saturating_add(cost >> 1))?.1;
-        let honest = lab.success(scenario, &[Drop(Select::At(vec![from + 1]))])?;
-        if got > held {
-            return HELD;
-        }
-        let due = magnitude(lab.runner.ledger(honest.last()).change(shares, victim));
-        let loss = format!(
-            "{} pays {} and gets no more shares than {}, who paid {}.",
-            lab.name(victim),
-            asset.text(lab.harness, paid),
-            lab.name(attacker),
-            asset.text(lab.harness, cost)
-        );
-        let law = Law::at_most(Term::holding(shares, attacker).plus(1), Term::holding(shares, victim));
-        (due / U256::from(VICTIM_SHARE) > held
-            && lab.as_planned(scenario, |lab, it| {
-                lab.success(it, &[]).is_some_and(|run| law.breach(&mut lab.runner, run.last()).is_some())
-            }))
-        .then(|| Violated(Witness::new(scenario.clone(), law, INFLATION, loss, VIRTUAL_SHARES).blaming(from)))
-    })
+    judged(lab, |lab| check_dilution(lab, scenario))
+}
+
+fn check_dilution(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Judgement> {
+    if !ends_with_front_run_deposit(lab, scenario) {
+        return None;
+    }
+    let first_deposit_at = scenario.last() - 2;
+    let donation_at = first_deposit_at + 1;
+    let attacker = scenario.calls[first_deposit_at].sender;
+    let victim = scenario.calls[scenario.last()].sender;
+
+    let run = lab.success(scenario, &[])?;
+    if run.records.iter().any(|record| lab.is_setting(record)) {
+        return None;
+    }
+    let attacker_ledger = lab.ledger_of(&run, attacker);
+    let victim_ledger = lab.runner.ledger(run.last());
+    // Shares are minted. An attacker that receives an asset from another account has traded instead.
+    if received(&attacker_ledger, attacker).is_some() {
+        return None;
+    }
+    let (shares, attacker_shares) = credited(&attacker_ledger, attacker)?;
+    let (asset, attacker_paid) = spent(&attacker_ledger, attacker)?;
+    let (victim_asset, victim_paid) = spent(victim_ledger, victim)?;
+    // The victim must pay clearly more than the attacker: over one and a half times as much.
+    if victim_asset != asset || victim_paid <= attacker_paid.saturating_add(attacker_paid >> 1) {
+        return None;
+    }
+
+    let without_donation = lab.success(scenario, &[Drop(Select::At(vec![donation_at]))])?;
+    let victim_shares = magnitude(victim_ledger.change(shares, victim));
+    if victim_shares > attacker_shares {
+        return HELD;
+    }
+    // The donation is the cause only if the victim gets far more shares without it.
+    let fair_shares = magnitude(lab.runner.ledger(without_donation.last()).change(shares, victim));
+    if fair_shares / U256::from(VICTIM_SHARE) <= attacker_shares {
+        return None;
+    }
+
+    let law = Law::at_most(Term::holding(shares, attacker).plus(1), Term::holding(shares, victim));
+    if !lab.as_planned(scenario, |lab, planned| breaks_law(lab, planned, &law)) {
+        return None;
+    }
+    let loss = format!(
+        "{} pays {} and gets no more shares than {}, who paid {}.",
+        lab.name(victim),
+        asset.text(lab.harness, victim_paid),
+        lab.name(attacker),
+        asset.text(lab.harness, attacker_paid)
+    );
+    let witness = Witness::new(scenario.clone(), law, INFLATION, loss, VIRTUAL_SHARES);
+    Some(Violated(witness.blaming(first_deposit_at)))
+}
+
+/// Whether the last three calls are a user's deposit, its donation, and another account's deposit without a slippage
+/// limit. All calls must be plain.
+fn ends_with_front_run_deposit(lab: &Lab<'_>, scenario: &Scenario) -> bool {
+    let table = &lab.harness.calls;
+    let [.., first_deposit, donation, victim_deposit] = &scenario.calls[..] else { return false };
+    let attacker = first_deposit.sender;
+    if !is_user(attacker) || donation.sender != attacker || victim_deposit.sender == attacker {
+        return false;
+    }
+    if first_deposit.call != victim_deposit.call || first_deposit.call.target != lab.subject.id {
+        return false;
+    }
+    let is_direct_transfer =
+        lab.subject.is_of_other_token(donation.call) || table.function(donation.call).kind == FunctionKind::Receive;
+    is_direct_transfer
+        && !has_slippage_limit(table, victim_deposit)
+        && scenario.calls.iter().all(|call| is_plain(table, call))
+}
+
+/// Whether the scenario's last call succeeds and breaks the law.
+fn breaks_law(lab: &mut Lab<'_>, scenario: &Scenario, law: &Law) -> bool {
+    let Some(run) = lab.success(scenario, &[]) else { return false };
+    law.breach(&mut lab.runner, run.last()).is_some()
 }
 
 /// Whether a deposit has a second number that may be a slippage limit. A copy of `msg.value` does not count.
-fn has_limit(table: &CallTable, deposit: &Transaction) -> bool {
+fn has_slippage_limit(table: &CallTable, deposit: &Transaction) -> bool {
     let numbers = numbers(table, deposit);
-    numbers.len() > 1 || !deposit.value.is_zero() && numbers.iter().any(|number| number.1 != deposit.value)
+    if numbers.len() > 1 {
+        return true;
+    }
+    !deposit.value.is_zero() && numbers.iter().any(|(_, number)| *number != deposit.value)
 }

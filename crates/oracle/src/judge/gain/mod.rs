@@ -1,5 +1,6 @@
-//! Gain: an attacker ends with more of one asset and no less of any other. That may be a reward or arbitrage, so a control experiment
-//! must show where it comes from. `profit`, `ether-theft` and `reentrancy` differ in their controls.
+//! Judges a gain: an attacker ends with more of one asset and no less of any other. That may be a reward or arbitrage,
+//! so a control experiment must show where it comes from. This file has the controls of `profit`. Those of
+//! `ether-theft` and `reentrancy` are in [`theft`] and [`reentry`].
 
 pub(crate) mod claims;
 mod control;
@@ -9,7 +10,10 @@ pub mod reentry;
 pub(crate) mod rounding;
 pub mod theft;
 
-use self::control::{Cause, is_riskless};
+use self::{
+    control::{Cause, is_riskless},
+    depositors::Shortfall,
+};
 use super::{
     caveats::has_unseen_payment,
     judgement::{HELD, Judgement, judged},
@@ -17,15 +21,16 @@ use super::{
 use crate::{
     attack::{
         Lab, account_storage,
-        calls::{then, with_word},
+        calls::with_word,
         effects::{callee, dust, is_plain, is_user, payer, received, spent},
         exits::ids,
         gain::{Gain, gain},
         numbers,
     },
     experiment::{
+        Asset,
         Intervention::{Drop, Replace},
-        Law, Record, Scenario, Select, Term, Transfer,
+        Law, Record, Run, Scenario, Select, Term, Transfer,
     },
     witness::{
         Checked::{NotApplicable, Violated},
@@ -34,147 +39,212 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
-    input::{CallbackAction, EnvStep, FunctionKind, Transaction},
+    input::{CallTable, CallbackAction, EnvStep, FunctionKind, Transaction},
     world::is_actor,
 };
+
+/// An experiment that tests one explanation of a gain. The number is the index of the attack's first call.
+type Control = fn(&mut Lab<'_>, &Scenario, usize, &Gain) -> Option<Cause>;
+
+/// The controls that need realistic parameters, in the order in which they are tried.
+const CONTROLS: [Control; 5] =
+    [trusted_contract, price_manipulation, round_trip, inflation::sandwich, deposits_of_others];
 
 /// Judges whether the last sender gains within one block. If no control explains the gain, retries with a minimized
 /// scenario.
 pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
     judged(lab, |lab| {
         let Some(found) = gain(lab, scenario) else { return HELD };
-        Some(explained(lab, scenario, found).or_try_if(lab.may_search, || {
-            let own =
-                |it: &Scenario| it.calls.iter().filter(|call| call.sender == it.calls[it.last()].sender).count().min(2);
-            let minimal = scenario.clone().minimized(|it| own(it) == own(scenario) && gain(lab, it).is_some());
-            let found = (minimal.calls != scenario.calls).then(|| gain(lab, &minimal)).flatten();
-            found.map_or(NotApplicable, |found| explained(lab, &minimal, found))
-        }))
+        let judgement = judge_gain(lab, scenario, &found);
+        Some(judgement.or_try_if(lab.may_search, || judge_minimized(lab, scenario)))
     })
 }
 
-fn explained(lab: &mut Lab<'_>, scenario: &Scenario, found: Gain) -> Judgement {
-    judged(lab, |lab| {
-        let (table, attacker) = (&lab.harness.calls, scenario.calls.last()?.sender);
-        // The attacker may be given tokens and approve them first. The gain counts only its own calls.
-        let mut is_funding = |it: &Record| {
-            lab.subject.is_of_other_token(it.transaction.call)
-                && lab.moves_assets(it) != (it.transaction.sender == attacker)
-        };
-        let from =
-            found.run.records.iter().position(|record| record.transaction.sender == attacker && !is_funding(record))?;
-        let is_named = found.run.records.iter().any(|record| {
-            record.transaction.sender != attacker && record.transaction.names(attacker, table) && !is_funding(record)
-        });
-        let attack = &scenario.calls[from..];
-        let is_fair = is_user(attacker)
-            && attack.iter().all(|call| call.env == EnvStep::default() && (attack.len() == 1 || is_plain(table, call)))
-            && scenario.calls[..from].iter().all(|call| is_plain(table, call))
-            && found.run.records.iter().all(|record| record.succeeded())
-            && !is_named;
-        // An owner's setting may be an absurd price, but no price explains a refund.
-        let (title, fault, remedy) = is_fair.then(|| refund(lab, scenario, from, &found))?.or_else(|| {
-            if !found.run.records.iter().all(|record| !lab.is_setting(record)) {
-                return None;
-            }
-            [own_contract, manipulation, round_trip, inflation::sandwich, deposits_of_others]
-                .into_iter()
-                .find_map(|control| control(lab, scenario, from, &found))
-        })?;
-        if scenario.calls[fault].call.target != lab.subject.id
-            || !lab.as_planned(scenario, |lab, it| gain(lab, it).is_some())
-        {
-            return None;
+/// Judges the scenario without the calls that the gain does not need. An attack of several calls keeps at least two.
+fn judge_minimized(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
+    let is_multi_call = has_several_attacker_calls(scenario);
+    let minimal = scenario
+        .clone()
+        .minimized(|shorter| has_several_attacker_calls(shorter) == is_multi_call && gain(lab, shorter).is_some());
+    if minimal.calls == scenario.calls {
+        return NotApplicable;
+    }
+    let Some(found) = gain(lab, &minimal) else { return NotApplicable };
+    judge_gain(lab, &minimal, &found)
+}
+
+fn has_several_attacker_calls(scenario: &Scenario) -> bool {
+    let Some((last, earlier)) = scenario.calls.split_last() else { return false };
+    earlier.iter().any(|call| call.sender == last.sender)
+}
+
+fn judge_gain(lab: &mut Lab<'_>, scenario: &Scenario, found: &Gain) -> Judgement {
+    judged(lab, |lab| exploit(lab, scenario, found).map(Violated))
+}
+
+/// The witness of an exploit, if the attacker needs no help and a control traces the gain to the subject.
+fn exploit(lab: &mut Lab<'_>, scenario: &Scenario, found: &Gain) -> Option<Witness> {
+    let attacker = scenario.calls.last()?.sender;
+    let records = &found.run.records;
+    let from = records
+        .iter()
+        .position(|record| record.transaction.sender == attacker && !is_funding(lab, record, attacker))?;
+    if is_named_by_others(lab, &found.run, attacker) || !is_user(attacker) {
+        return None;
+    }
+    if !is_realistic(&lab.harness.calls, scenario, from) || records.iter().any(|record| !record.succeeded()) {
+        return None;
+    }
+
+    let (title, fault, remedy) = find_cause(lab, scenario, from, found)?;
+    if scenario.calls[fault].call.target != lab.subject.id {
+        return None;
+    }
+    if !lab.as_planned(scenario, |lab, planned| gain(lab, planned).is_some()) {
+        return None;
+    }
+
+    let victim = match scenario.calls[from..].iter().find(|call| call.sender != attacker) {
+        Some(call) => call.sender,
+        None => payer(&lab.ledger_of(&found.run, attacker), found.asset)?,
+    };
+    let holding = Term::holding(found.asset, attacker);
+    let final_balance = holding.value(&mut lab.runner, found.run.last())?;
+    let initial_balance = final_balance.checked_sub(found.amount)?;
+    let law = Law::at_most(holding, Term::Number(initial_balance));
+    let loss = format!(
+        "{} gains {} at the expense of {}, and loses nothing else.",
+        lab.name(attacker),
+        found.asset.text(lab.harness, found.amount),
+        lab.name(victim)
+    );
+    Some(Witness::new(scenario.clone(), law, title, loss, remedy).blaming(fault).starting(from))
+}
+
+/// Whether a call only prepares the attack: another account moves tokens, or the attacker approves them. The gain
+/// counts only the attacker's own calls.
+fn is_funding(lab: &mut Lab<'_>, record: &Record, attacker: Address) -> bool {
+    if !lab.subject.is_of_other_token(record.transaction.call) {
+        return false;
+    }
+    let moves_assets = lab.moves_assets(record);
+    if record.transaction.sender == attacker { !moves_assets } else { moves_assets }
+}
+
+/// Whether another sender passes the attacker's address, other than to fund it. That may be a gift or an approval.
+fn is_named_by_others(lab: &mut Lab<'_>, run: &Run, attacker: Address) -> bool {
+    let table = &lab.harness.calls;
+    for record in &run.records {
+        let call = &record.transaction;
+        if call.sender != attacker && call.names(attacker, table) && !is_funding(lab, record, attacker) {
+            return true;
         }
-        let Gain { run, asset, amount, .. } = found;
-        let victim = attack.iter().map(|call| call.sender).find(|sender| *sender != attacker);
-        let victim = victim.or_else(|| payer(&lab.ledger_of(&run, attacker), asset))?;
-        let holding = Term::holding(asset, attacker);
-        let initial = holding.value(&mut lab.runner, run.last())?.checked_sub(amount)?;
-        let loss = format!(
-            "{} gains {} at the expense of {}, and loses nothing else.",
-            lab.name(attacker),
-            asset.text(lab.harness, amount),
-            lab.name(victim)
-        );
-        let law = Law::at_most(holding, Term::Number(initial));
-        Some(Violated(Witness::new(scenario.clone(), law, title, loss, remedy).blaming(fault).starting(from)))
-    })
+    }
+    false
+}
+
+/// Whether the attack from index `from` on runs without a delay, and all calls are plain. Only an attack of a single
+/// call need not be plain itself.
+fn is_realistic(table: &CallTable, scenario: &Scenario, from: usize) -> bool {
+    let (earlier, attack) = scenario.calls.split_at(from);
+    if attack.iter().any(|call| call.env != EnvStep::default()) {
+        return false;
+    }
+    let must_be_plain = if attack.len() == 1 { earlier } else { &scenario.calls[..] };
+    must_be_plain.iter().all(|call| is_plain(table, call))
+}
+
+/// The first explanation of the gain that a control confirms.
+fn find_cause(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
+    // An owner's setting may be an absurd price, but no price explains a refund.
+    if let Some(cause) = refund(lab, scenario, from, found) {
+        return Some(cause);
+    }
+    if found.run.records.iter().any(|record| lab.is_setting(record)) {
+        return None;
+    }
+    CONTROLS.into_iter().find_map(|control| control(lab, scenario, from, found))
+}
+
+/// Whether the last sender still gains if these calls are dropped.
+fn gains_without(lab: &mut Lab<'_>, scenario: &Scenario, dropped: Vec<usize>) -> bool {
+    let control = lab.vary(scenario, &[Drop(Select::At(dropped))]);
+    gain(lab, &control).is_some()
 }
 
 /// The contract trusts a caller-supplied contract, and pays out deposits.
-fn own_contract(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
-    let (table, call) = (&lab.harness.calls, scenario.calls.last()?);
-    call.callback.as_ref().filter(|callback| {
-        callback.account == call.sender && callback.action == CallbackAction::Answer && callback.answer.is_some()
-    })?;
-    // A router forwards its leftover balance, which is not a deposit.
-    let is_deposit = |it: &Transaction| {
-        !lab.subject.is_of_other_token(it.call) && table.function(it.call).kind == FunctionKind::Function
-    };
-    let are_deposits = found.run.records.iter().all(|record| {
-        is_deposit(&record.transaction)
-            || !lab.runner.ledger(record).change(found.asset, callee(table, call)).is_positive()
-    });
-    let mut silent = call.clone();
-    silent.callback.as_mut()?.answer = Some(U256::ZERO);
-    (are_deposits && gain(lab, &lab.vary(scenario, &[Replace(scenario.last(), vec![silent])])).is_none()).then_some((
-        "the contract trusts a contract that the caller names",
-        from,
-        "Accept only known contracts.",
-    ))
+fn trusted_contract(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
+    let table = &lab.harness.calls;
+    let call = scenario.calls.last()?;
+    let callback = call.callback.as_ref()?;
+    if callback.account != call.sender || callback.action != CallbackAction::Answer || callback.answer.is_none() {
+        return None;
+    }
+    // A router forwards its leftover balance, so the contract must have got all its funds as deposits.
+    let contract = callee(table, call);
+    for record in &found.run.records {
+        let called = record.transaction.call;
+        let may_deposit =
+            !lab.subject.is_of_other_token(called) && table.function(called).kind == FunctionKind::Function;
+        if !may_deposit && lab.runner.ledger(record).change(found.asset, contract).is_positive() {
+            return None;
+        }
+    }
+
+    // The gain must depend on the value that the attacker's contract returns.
+    let mut returning_zero = call.clone();
+    returning_zero.callback.as_mut()?.answer = Some(U256::ZERO);
+    let control = lab.vary(scenario, &[Replace(scenario.last(), vec![returning_zero])]);
+    if gain(lab, &control).is_some() {
+        return None;
+    }
+    Some(("the contract trusts a contract that the caller names", from, "Accept only known contracts."))
 }
 
 /// The buyer must send a price, but ends with the goods and the price.
 fn refund(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
     let ledger = lab.runner.ledger(found.run.last());
-    let seller = payer(ledger, found.asset).filter(|it| is_actor(*it) && found.asset.token().is_some())?;
-    let unpaid = Transaction {
-        value: U256::ZERO,
-        ..scenario.calls.last().filter(|call| from == scenario.last() && call.is_plain())?.clone()
-    };
-    (received(ledger, seller).is_none() && lab.success(scenario, &[Replace(scenario.last(), vec![unpaid])]).is_none())
-        .then_some(("the buyer gets the price back", from, "Pay the seller."))
+    let seller = payer(ledger, found.asset)?;
+    let is_token_sale = is_actor(seller) && found.asset.token().is_some();
+    if !is_token_sale || received(ledger, seller).is_some() {
+        return None;
+    }
+    let purchase = scenario.calls.last()?;
+    if from != scenario.last() || !purchase.is_plain() {
+        return None;
+    }
+    // If the call also succeeds without ether, the goods have no price.
+    let unpaid = Transaction { value: U256::ZERO, ..purchase.clone() };
+    if lab.success(scenario, &[Replace(scenario.last(), vec![unpaid])]).is_some() {
+        return None;
+    }
+    Some(("the buyer gets the price back", from, "Pay the seller."))
 }
 
-/// The attacker's calls start with a stake, and pay each time that they are repeated. A reward or a stray balance pays once.
+/// The attacker's calls start with a stake, and pay each time that they are repeated. A reward or a stray balance pays
+/// once.
 fn round_trip(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
-    let (table, round, enter) = (&lab.harness.calls, &scenario.calls[from..], &found.run.records[from]);
-    let Transaction { sender: attacker, call: opening, .. } = enter.transaction;
-    let change = lab.runner.ledger(enter).change(found.asset, attacker);
-    // A price that is rounded down to nothing is still a stake.
-    let is_free =
-        change.is_zero() && Transfer::all(&enter.outcome.logs).any(|it| (it.from, it.asset) == (attacker, found.asset));
-    // Trades between two contracts are arbitrage.
-    let is_alone = round.iter().all(|it| {
-        it.sender == attacker && (it.call.target == opening.target || lab.subject.is_of_other_token(it.call))
-    });
-    // A donation buys nothing, so a payout that raises the attacker's internal balance is a loan.
-    let is_book = |contract: Address| Some(contract) != found.asset.token();
-    let is_loan = !account_storage::is_booked(enter, found.asset)
-        && account_storage::changes(attacker, &found.run.last().before, &found.run)
-            .iter()
-            .any(|change| is_book(change.0) && change.2 > change.1);
-    if !(change.is_negative() || is_free)
-        || is_loan
-        || !is_alone
-        || gain(lab, &lab.vary(scenario, &[Drop(Select::At(vec![from]))])).is_some()
-    {
+    let opening = &found.run.records[from];
+    if !is_stake(lab, opening, found.asset) || is_loan(opening, found) {
+        return None;
+    }
+    let attacker = opening.transaction.sender;
+    let contract = opening.transaction.call.target;
+    for call in &scenario.calls[from..] {
+        // Trades between two contracts are arbitrage.
+        let stays_in_contract = call.call.target == contract || lab.subject.is_of_other_token(call.call);
+        if call.sender != attacker || !stays_in_contract {
+            return None;
+        }
+    }
+    if gains_without(lab, scenario, vec![from]) {
         return None;
     }
     // Positions may be numbered, and then each round has the next id.
-    let (ids, mut steps) = (ids(enter), [0, 1].into_iter());
-    let renumbered = |call: &Transaction, by: u64| {
-        let id = numbers(table, call).into_iter().rfind(|number| ids.contains(&number.1) && call.call != opening);
-        id.and_then(|(field, id)| with_word(table, call, &field, id + U256::from(by))).unwrap_or_else(|| call.clone())
-    };
-    steps.find_map(|step| {
-        [step, 2 * step].into_iter().try_fold((scenario.clone(), found.amount), |(so_far, before), by| {
-            let longer = then(&so_far, &Vec::from_iter(round.iter().map(|it| renumbered(it, by))));
-            let more = gain(lab, &longer).filter(|it| it.run.records.iter().all(|record| record.succeeded()))?;
-            (more.asset == found.asset && more.amount > before).then_some((longer, more.amount))
-        })
-    })?;
+    let is_repeatable = [0, 1].into_iter().any(|id_step| gains_in_more_rounds(lab, scenario, from, found, id_step));
+    if !is_repeatable {
+        return None;
+    }
     Some((
         "a round trip is profitable",
         from + 1,
@@ -182,43 +252,116 @@ fn round_trip(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain)
     ))
 }
 
-/// Trades on another contract make a call pay more, and are then undone.
-fn manipulation(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
-    let (calls, push) = (&scenario.calls, &found.run.records[from]);
-    let (attacker, market) = (push.transaction.sender, push.transaction.call.target);
-    let is_undone = market != lab.subject.id && calls.last()?.call.target == market;
-    spent(lab.runner.ledger(push), attacker)
-        .filter(|_| is_undone && calls[from..].iter().all(|it| it.sender == attacker))?;
-    let subject = lab.subject.id;
-    (from..calls.len()).filter(|at| calls[*at].call.target == subject).find_map(|at| {
-        let (asset, paid) = received(lab.runner.ledger(&found.run.records[at]), attacker)?;
-        let trades = (from..calls.len()).filter(|it| *it > at || calls[*it].call.target == market);
-        let honest = lab.success(scenario, &[Drop(Select::At(trades.collect()))])?;
-        (lab.runner.ledger(honest.last()).taken(asset, &[attacker]) < paid).then_some((
-            "a spot price can be manipulated",
-            at,
-            "Use a price that one transaction cannot move.",
-        ))
-    })
+/// Whether the sender of a call pays in an asset. A price that is rounded down to nothing is still a stake.
+fn is_stake(lab: &mut Lab<'_>, record: &Record, asset: Asset) -> bool {
+    let sender = record.transaction.sender;
+    let change = lab.runner.ledger(record).change(asset, sender);
+    if change.is_zero() {
+        return Transfer::all(&record.outcome.logs).any(|transfer| transfer.from == sender && transfer.asset == asset);
+    }
+    change.is_negative()
 }
 
-/// Whatever the attacker does, an account that only deposited could withdraw its principal before, and cannot afterwards.
-fn deposits_of_others(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
-    let (attack, attacker) = (&found.run.records[from..], scenario.calls[from].sender);
-    if attack.len() <= 1 || !attack.iter().all(|it| it.transaction.sender == attacker) {
+/// Whether the attacker borrows against a donation. A donation buys nothing, so a payout that raises the attacker's
+/// internal balance is a loan.
+fn is_loan(opening: &Record, found: &Gain) -> bool {
+    if account_storage::is_booked(opening, found.asset) {
+        return false;
+    }
+    let changes = account_storage::changes(opening.transaction.sender, &found.run.last().before, &found.run);
+    changes.into_iter().any(|(contract, old, new)| found.asset.token() != Some(contract) && new > old)
+}
+
+/// Whether two more rounds of the attack both succeed and raise the gain. Each round raises the position's id by
+/// `id_step`.
+fn gains_in_more_rounds(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain, id_step: u64) -> bool {
+    let table = &lab.harness.calls;
+    let opening = &found.run.records[from];
+    let position_ids = ids(opening);
+    let mut longer = scenario.clone();
+    let mut gained = found.amount;
+    for round in 1..=2 {
+        for call in &scenario.calls[from..] {
+            let repetition = if call.call == opening.transaction.call {
+                call.clone()
+            } else {
+                with_raised_id(table, call, &position_ids, round * id_step)
+            };
+            longer.calls.push(repetition);
+        }
+        let Some(total) = gain(lab, &longer) else { return false };
+        let all_succeed = total.run.records.iter().all(|record| record.succeeded());
+        if !all_succeed || total.asset != found.asset || total.amount <= gained {
+            return false;
+        }
+        gained = total.amount;
+    }
+    true
+}
+
+/// The call with `offset` added to its last argument that is one of `position_ids`. It is unchanged if it has no such
+/// argument, or if the sum does not fit.
+fn with_raised_id(table: &CallTable, call: &Transaction, position_ids: &[U256], offset: u64) -> Transaction {
+    let id_argument = numbers(table, call).into_iter().rfind(|(_, number)| position_ids.contains(number));
+    let Some((field, id)) = id_argument else { return call.clone() };
+    with_word(table, call, &field, id + U256::from(offset)).unwrap_or_else(|| call.clone())
+}
+
+/// Trades on another contract make a call pay more, and are then undone.
+fn price_manipulation(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
+    let calls = &scenario.calls;
+    let first_trade = &found.run.records[from];
+    let attacker = first_trade.transaction.sender;
+    let market = first_trade.transaction.call.target;
+    let pays_market = spent(lab.runner.ledger(first_trade), attacker).is_some();
+    let is_undone = market != lab.subject.id && calls.last()?.call.target == market;
+    if !pays_market || !is_undone || calls[from..].iter().any(|call| call.sender != attacker) {
         return None;
     }
-    let mut shortfalls = depositors::shortfalls(lab, scenario, from, found).into_iter();
-    shortfalls.find(|shortfall| {
-        found.amount.min(shortfall.had.min(shortfall.principal) - shortfall.has) > dust(shortfall.principal)
-    })?;
+
+    for (at, record) in found.run.records.iter().enumerate().skip(from) {
+        if record.transaction.call.target != lab.subject.id {
+            continue;
+        }
+        let Some((asset, paid)) = received(lab.runner.ledger(record), attacker) else { continue };
+        // The control ends with this call, and has no trades on the market.
+        let dropped = (from..calls.len()).filter(|other| *other > at || calls[*other].call.target == market);
+        let Some(control) = lab.success(scenario, &[Drop(Select::At(dropped.collect()))]) else { continue };
+        if lab.runner.ledger(control.last()).taken(asset, &[attacker]) < paid {
+            return Some(("a spot price can be manipulated", at, "Use a price that one transaction cannot move."));
+        }
+    }
+    None
+}
+
+/// Whatever the attacker does, an account that only deposited could withdraw its principal before, and cannot
+/// afterwards.
+fn deposits_of_others(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
+    let attack = &found.run.records[from..];
+    let attacker = scenario.calls[from].sender;
+    if attack.len() <= 1 || attack.iter().any(|record| record.transaction.sender != attacker) {
+        return None;
+    }
+    let shortfalls = depositors::shortfalls(lab, scenario, from, found);
+    if !shortfalls.iter().any(|shortfall| exceeds_rounding(shortfall, found.amount)) {
+        return None;
+    }
     // If the last call pays without the others, it is a gift or a plain theft.
-    let is_certain = gain(lab, &lab.vary(scenario, &[Drop(Select::At((from..scenario.last()).collect()))])).is_none()
-        && attack.iter().all(|it| !has_unseen_payment(lab, it))
-        && is_riskless(lab, scenario, from, gain);
-    is_certain.then_some((
+    if gains_without(lab, scenario, (from..scenario.last()).collect()) {
+        return None;
+    }
+    if attack.iter().any(|record| has_unseen_payment(lab, record)) || !is_riskless(lab, scenario, from, gain) {
+        return None;
+    }
+    Some((
         "an attacker profits from the deposits of others",
         scenario.last(),
         "The depositor can no longer withdraw in full. Check what these calls credit and debit.",
     ))
+}
+
+/// Whether both the depositor's loss and the attacker's gain are more than a rounding error of the principal.
+fn exceeds_rounding(shortfall: &Shortfall, gained: U256) -> bool {
+    let lost = shortfall.had.min(shortfall.principal) - shortfall.has;
+    gained.min(lost) > dust(shortfall.principal)
 }

@@ -1,5 +1,5 @@
-//! A [`FramePosition`] says which function an EVM frame is in after a path of blocks, and whether the source map is right
-//! for those blocks.
+//! A [`FramePosition`] says which function an EVM frame is in after a path of blocks, and whether the source map is
+//! right for those blocks.
 //!
 //! The optimizer keeps one copy of duplicated code, mapped to one of the originals. A path from another original breaks
 //! one of these rules: a jump and its destination belong to one expression or statement, a call lands in the function
@@ -17,6 +17,10 @@ pub(super) struct FramePosition {
     pub(super) function: RunningFunction,
     /// The jump into merged code, if there was one.
     pub(super) merge: Option<MergeJump>,
+}
+
+impl FramePosition {
+    const UNKNOWN: Self = Self { function: RunningFunction::Unknown, merge: None };
 }
 
 /// Which function runs.
@@ -39,11 +43,11 @@ pub(super) struct MergeJump {
     pub(super) to: SourceRange,
 }
 
-/// One internal call.
+/// One entry of a frame's stack of internal calls.
 #[derive(Debug, Clone, Copy)]
 struct InternalCall {
     /// The call site, where the return must land.
-    call: Option<SourceRange>,
+    site: Option<SourceRange>,
     position: FramePosition,
 }
 
@@ -59,173 +63,213 @@ pub(super) struct Walker<'a> {
 impl Walker<'_> {
     /// The frame's position after these blocks.
     pub(super) fn walk(&self, history: &[BlockId]) -> FramePosition {
-        let last = self.levels(history).pop().map(|level| level.position);
-        last.unwrap_or(FramePosition { function: RunningFunction::Unknown, merge: None })
+        innermost_position(&self.call_stack(history))
     }
 
     /// The active internal calls after these blocks, the innermost first.
     pub(super) fn calls(&self, history: &[BlockId]) -> Vec<SourceRange> {
-        self.levels(history).into_iter().rev().filter_map(|level| level.call).collect()
+        self.call_stack(history).into_iter().rev().filter_map(|call| call.site).collect()
     }
 
-    fn levels(&self, history: &[BlockId]) -> Vec<InternalCall> {
+    /// The stack of internal calls after these blocks, the outermost first. It is never empty.
+    fn call_stack(&self, history: &[BlockId]) -> Vec<InternalCall> {
         // A truncated path shows only the calls made since its start.
-        let whole = history.first() == Some(&BlockId(0));
-        let function = if whole { RunningFunction::Outermost } else { RunningFunction::Unknown };
-        let mut levels = vec![InternalCall { call: None, position: FramePosition { function, merge: None } }];
+        let is_complete = history.first() == Some(&BlockId(0));
+        let function = if is_complete { RunningFunction::Outermost } else { RunningFunction::Unknown };
+        let mut stack = vec![InternalCall { site: None, position: FramePosition { function, merge: None } }];
         for pair in history.windows(2) {
-            self.step(&mut levels, pair[0], pair[1]);
+            if takes_jump(self.program, pair[0], pair[1]) {
+                self.follow_jump(&mut stack, pair[0], pair[1]);
+            }
         }
-        levels
+        stack
     }
 
-    fn step(&self, levels: &mut Vec<InternalCall>, from: BlockId, to: BlockId) {
-        let (exit, entry) = (self.program.block(from), self.program.block(to));
-        let jumps = match exit.exit {
-            Exit::Jump => true,
-            Exit::Branch => self.program.block_behind(from) != Some(to),
-            _ => false,
-        };
-        if !jumps {
-            return;
-        }
-        let kind = self.program.element(exit.last).map_or(Jump::Regular, |element| element.jump);
-        let (left, reached) = (self.place(exit.last), self.place(entry.start));
+    fn follow_jump(&self, stack: &mut Vec<InternalCall>, from: BlockId, to: BlockId) {
+        let block = self.program.block(from);
+        let origin = place(self.program, block.last);
+        let destination = place(self.program, self.program.block(to).start);
+        let mut kind = self.program.element(block.last).map_or(Jump::Regular, |element| element.jump);
+
         // The 0.4 releases do not mark the jump from the code that decodes the arguments.
-        let calls = levels.len() == 1
-            && exit.exit == Exit::Jump
-            && [left, reached].into_iter().all(|at| at.is_some_and(|at| self.is_definition(at)));
-        match if calls && kind == Jump::Regular { Jump::In } else { kind } {
+        let is_unmarked_call = kind == Jump::Regular
+            && stack.len() == 1
+            && block.exit == Exit::Jump
+            && origin.is_some_and(|range| self.is_definition(range))
+            && destination.is_some_and(|range| self.is_definition(range));
+        if is_unmarked_call {
+            kind = Jump::In;
+        }
+
+        match kind {
             Jump::In => {
-                let level = self.enter(levels.last(), left, reached);
-                levels.push(level);
+                let caller = innermost_position(stack);
+                let position = match (origin, destination) {
+                    (Some(site), Some(destination)) => self.position_after_call(caller, site, destination),
+                    _ => caller,
+                };
+                stack.push(InternalCall { site: origin, position });
             }
-            Jump::Out => {
-                let call = levels.pop().and_then(|level| level.call);
-                if levels.is_empty() {
-                    let position = FramePosition { function: RunningFunction::Unknown, merge: None };
-                    levels.push(InternalCall { call: None, position });
-                }
-                if let (Some(level), Some(call), Some(reached)) = (levels.last_mut(), call, reached)
-                    && call != reached
-                {
-                    level.position.merge.get_or_insert(MergeJump { from: call, to: reached });
-                }
-            }
+            Jump::Out => follow_return(stack, destination),
             Jump::Regular => {
-                if let (Some(level), Some(left), Some(reached)) = (levels.last_mut(), left, reached) {
-                    self.arrive(&mut level.position, left, reached);
+                if let (Some(call), Some(origin), Some(destination)) = (stack.last_mut(), origin, destination) {
+                    call.position.merge = self.merge_after_jump(call.position.merge, origin, destination);
                 }
             }
         }
     }
 
-    fn enter(
-        &self,
-        top: Option<&InternalCall>,
-        left: Option<SourceRange>,
-        reached: Option<SourceRange>,
-    ) -> InternalCall {
-        let caller =
-            top.map_or(FramePosition { function: RunningFunction::Unknown, merge: None }, |level| level.position);
-        let level = |position| InternalCall { call: left, position };
-        let (Some(left), Some(reached)) = (left, reached) else { return level(caller) };
-        if self.is_definition(left) {
-            // The jump from the argument decoder to the function body.
-            let fits = self.selected.is_empty() || self.syntax.is_among(self.build, reached, self.selected);
-            let merge = (!fits).then(|| MergeJump { from: self.selected[0], to: reached });
-            return level(FramePosition { function: RunningFunction::Outermost, merge });
+    /// The position after the call at `site` has jumped to `destination`.
+    fn position_after_call(&self, caller: FramePosition, site: SourceRange, destination: SourceRange) -> FramePosition {
+        if self.is_definition(site) {
+            return self.position_in_external_function(destination);
         }
-        let Some(named) = self.syntax.named(self.build, left) else {
-            // A function pointer may lead to any function. Any other target is compiler-generated code, and counts as
-            // the caller's.
-            let is_definition = self.is_definition(reached);
-            let function = if is_definition { RunningFunction::Called(reached) } else { caller.function };
-            let merge = caller.merge.filter(|_| !is_definition);
-            return level(FramePosition { function, merge });
+        let Some(mut callee) = self.syntax.named(self.build, site) else {
+            // A function pointer may lead to any function.
+            if self.is_definition(destination) {
+                return FramePosition { function: RunningFunction::Called(destination), merge: None };
+            }
+            // Any other target is compiler-generated code, and counts as the caller's.
+            return caller;
         };
-        let named = if caller.merge.is_some() { self.only_named_by(caller.function, named) } else { Some(named) };
-        let Some(named) = named else { return level(FramePosition { function: RunningFunction::Unknown, ..caller }) };
-        let fits = self.syntax.stands_for(self.build, reached, named);
-        let merge = (!fits).then_some(MergeJump { from: named, to: reached });
-        level(FramePosition { function: RunningFunction::Called(if fits { reached } else { named }), merge })
+        // In merged code, the call site may belong to another function, and name that function's callee.
+        if caller.merge.is_some() {
+            match self.real_callee(caller.function, callee) {
+                Some(real_callee) => callee = real_callee,
+                None => return FramePosition { function: RunningFunction::Unknown, merge: caller.merge },
+            }
+        }
+        if self.syntax.stands_for(self.build, destination, callee) {
+            return FramePosition { function: RunningFunction::Called(destination), merge: None };
+        }
+        let merge = MergeJump { from: callee, to: destination };
+        FramePosition { function: RunningFunction::Called(callee), merge: Some(merge) }
     }
 
-    /// The real callee, where merged code maps to another function's call of `instead`. Known only if the caller calls
-    /// nothing else.
-    fn only_named_by(&self, caller: RunningFunction, instead: SourceRange) -> Option<SourceRange> {
-        let callers = match &caller {
-            RunningFunction::Called(range) => std::slice::from_ref(range),
-            RunningFunction::Outermost => self.selected,
+    /// The position after the jump from the argument decoder to the function body.
+    fn position_in_external_function(&self, body: SourceRange) -> FramePosition {
+        let is_selected = self.selected.is_empty() || self.syntax.is_among(self.build, body, self.selected);
+        let merge = if is_selected { None } else { Some(MergeJump { from: self.selected[0], to: body }) };
+        FramePosition { function: RunningFunction::Outermost, merge }
+    }
+
+    /// The real callee, where merged code maps to another function's call of `mapped_callee`. Known only if the caller
+    /// calls nothing else.
+    fn real_callee(&self, caller: RunningFunction, mapped_callee: SourceRange) -> Option<SourceRange> {
+        let callees = match caller {
+            RunningFunction::Called(function) => self.callees_of(&[function]),
+            RunningFunction::Outermost => self.callees_of(self.selected),
             RunningFunction::Unknown => return None,
         };
-        let mut named = BTreeSet::new();
-        for (source, span) in self.syntax.with_modifiers(self.build, callers) {
-            let nodes = self.build.source(source).ast.nodes.iter();
-            let calls = nodes.filter(|node| node.kind == NodeKind::Call && span.contains(node.span));
-            named.extend(calls.filter_map(|call| self.syntax.named(self.build, (source, call.span))));
+        if callees.len() != 1 {
+            return None;
         }
-        // Several calls of one function count as one. That function runs, unless its code is merged too.
-        let only = named.pop_first().filter(|_| named.is_empty());
-        only.filter(|only| *only == instead || self.syntax.is_alike(self.build, *only, instead))
+        // That function runs, unless its code is merged too.
+        let callee = *callees.first()?;
+        let has_same_code = callee == mapped_callee || self.syntax.is_alike(self.build, callee, mapped_callee);
+        has_same_code.then_some(callee)
     }
 
-    fn arrive(&self, position: &mut FramePosition, left: SourceRange, reached: SourceRange) {
-        let encloses = |inner: SourceRange| reached.0 == inner.0 && reached.1.contains(inner.1);
-        match position.merge {
-            None => {
-                if !encloses(left) && !self.enters_or_leaves_modifier(left, reached) {
-                    position.merge = Some(MergeJump { from: left, to: reached });
-                }
-            }
-            // Merged code ends at a range that encloses the last correctly mapped range.
-            Some(MergeJump { from, .. }) => {
-                if encloses(from) {
-                    position.merge = None;
+    /// The functions that these functions and their modifiers call by name.
+    fn callees_of(&self, functions: &[SourceRange]) -> BTreeSet<SourceRange> {
+        let mut callees = BTreeSet::new();
+        for (source, span) in self.syntax.with_modifiers(self.build, functions) {
+            for node in &self.build.source(source).ast.nodes {
+                if node.kind == NodeKind::Call && span.contains(node.span) {
+                    callees.extend(self.syntax.named(self.build, (source, node.span)));
                 }
             }
         }
+        callees
+    }
+
+    /// The jump into merged code that is in effect after a jump that is neither a call nor a return.
+    fn merge_after_jump(
+        &self,
+        current: Option<MergeJump>,
+        origin: SourceRange,
+        destination: SourceRange,
+    ) -> Option<MergeJump> {
+        if let Some(merge) = current {
+            // Merged code ends at a range that encloses the last correctly mapped range.
+            return if encloses(destination, merge.from) { None } else { current };
+        }
+        if encloses(destination, origin) || self.enters_or_leaves_modifier(origin, destination) {
+            return None;
+        }
+        Some(MergeJump { from: origin, to: destination })
     }
 
     /// Modifiers are inlined into the functions that invoke them.
-    fn enters_or_leaves_modifier(&self, left: SourceRange, reached: SourceRange) -> bool {
-        let is_modifier = |range: SourceRange| {
-            self.build.source(range.0).ast.function_at(range.1).is_some_and(|node| node.kind == NodeKind::Modifier)
-        };
-        function_around(self.build, left) != function_around(self.build, reached)
-            && (is_modifier(left) || is_modifier(reached))
+    fn enters_or_leaves_modifier(&self, origin: SourceRange, destination: SourceRange) -> bool {
+        function_around(self.build, origin) != function_around(self.build, destination)
+            && (self.is_in_modifier(origin) || self.is_in_modifier(destination))
+    }
+
+    fn is_in_modifier(&self, range: SourceRange) -> bool {
+        let (source, span) = range;
+        self.build.source(source).ast.function_at(span).is_some_and(|node| node.kind == NodeKind::Modifier)
     }
 
     fn is_definition(&self, range: SourceRange) -> bool {
         self.syntax.exact_of(self.build, range, NodeKind::Function).is_some()
     }
+}
 
-    /// The source range of an instruction, unless it is compiler-generated.
-    fn place(&self, pc: u32) -> Option<SourceRange> {
-        place(self.program, pc)
+fn innermost_position(stack: &[InternalCall]) -> FramePosition {
+    stack.last().map_or(FramePosition::UNKNOWN, |call| call.position)
+}
+
+/// Ends the innermost call. A return that does not land at its call site has entered merged code.
+fn follow_return(stack: &mut Vec<InternalCall>, destination: Option<SourceRange>) {
+    let site = stack.pop().and_then(|call| call.site);
+    if stack.is_empty() {
+        // The path does not show the call that this return belongs to.
+        stack.push(InternalCall { site: None, position: FramePosition::UNKNOWN });
+    }
+    if let (Some(caller), Some(site), Some(destination)) = (stack.last_mut(), site, destination)
+        && site != destination
+    {
+        caller.position.merge.get_or_insert(MergeJump { from: site, to: destination });
+    }
+}
+
+fn encloses(outer: SourceRange, inner: SourceRange) -> bool {
+    let (outer_source, outer_span) = outer;
+    let (inner_source, inner_span) = inner;
+    outer_source == inner_source && outer_span.contains(inner_span)
+}
+
+/// Whether control gets from one block to the next by a jump, instead of falling through.
+pub(super) fn takes_jump(program: &Program, from: BlockId, to: BlockId) -> bool {
+    match program.block(from).exit {
+        Exit::Jump => true,
+        Exit::Branch => program.block_behind(from) != Some(to),
+        _ => false,
     }
 }
 
 /// The source range of an instruction, unless it is compiler-generated.
 pub(super) fn place(program: &Program, pc: u32) -> Option<SourceRange> {
-    program.range(pc).filter(|_| program.is_in_source(pc))
+    if program.is_in_source(pc) { program.range(pc) } else { None }
 }
 
-/// The functions of a program into which the optimizer has merged others.
+/// The functions of a program into which the optimizer has merged others: a call that names another function lands in
+/// them.
 pub(super) fn shared(build: &Build, program: &Program, syntax: &Syntax) -> BTreeSet<SourceRange> {
     let mut shared = BTreeSet::new();
     for id in program.code_blocks() {
         let block = program.block(id);
         let is_call = program.element(block.last).is_some_and(|element| element.jump == Jump::In);
-        let Some(target) = program.jumps_to(block).filter(|_| is_call) else { continue };
-        let (Some(left), Some(reached)) = (place(program, block.last), place(program, program.block(target).start))
-        else {
+        if !is_call {
             continue;
-        };
-        if let Some(named) = syntax.named(build, left)
-            && !syntax.stands_for(build, reached, named)
-        {
-            shared.insert(reached);
+        }
+        let Some(target) = program.jumps_to(block) else { continue };
+        let Some(site) = place(program, block.last) else { continue };
+        let Some(destination) = place(program, program.block(target).start) else { continue };
+        let Some(callee) = syntax.named(build, site) else { continue };
+        if !syntax.stands_for(build, destination, callee) {
+            shared.insert(destination);
         }
     }
     shared
