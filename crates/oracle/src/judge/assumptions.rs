@@ -1,4 +1,5 @@
-//! Finds the made-up values that a violation needs, by rerunning its calls with realistic ones.
+//! Finds the made-up values that a violation needs, such as a stub's return values or an extreme constructor argument.
+//! The calls run again with realistic values. If the violation then disappears, the finding states an [`Assumption`].
 
 use super::{
     attacker::{self, StrangerPower},
@@ -12,8 +13,10 @@ use crate::{
     witness::{Assumption, Grounds, Violation},
 };
 use alloy_primitives::{Address, U256};
+use bellwether_source::compile::SourceId;
 use bellwether_world::{
-    input::{CallId, Field, FunctionKind, Parameter, Transaction, Type, Value},
+    harness::Harness,
+    input::{Field, Function, FunctionKind, Parameter, Transaction, Type, Value},
     world::{World, is_actor},
 };
 use std::collections::BTreeSet;
@@ -32,16 +35,34 @@ pub(crate) fn needed(
     grounds: &Grounds,
 ) -> Option<Assumption> {
     let of_arithmetic = match grounds {
-        Grounds::LedThere { .. } if needs_appointed_contract(lab, violation) => Some(Assumption::UnknownContract),
-        Grounds::LedThere { .. } if names_own_contract(lab) => Some(Assumption::CallersContract),
-        Grounds::LedThere { .. } if needs_drawn_setup(lab, violation) => Some(Assumption::ExtremeSetup),
-        Grounds::LedThere { .. } => (needs_arbitrary_numbers(lab, violation) || has_made_up_operand(lab) == Some(true))
-            .then_some(Assumption::ArbitraryNumbers),
-        Grounds::Wraps(_) => needs_attackers_answers(lab, violation)
-            .or_else(|| needs_arbitrary_numbers(lab, violation).then_some(Assumption::ArbitraryNumbers)),
+        Grounds::LedThere { .. } => needed_by_failed_check(lab, violation),
+        Grounds::Wraps(_) => needed_by_overflow(lab, violation),
         _ => None,
     };
     of_arithmetic.or_else(|| unrealistic_answers(lab, calls, violation))
+}
+
+fn needed_by_failed_check(lab: &mut Lab<'_>, violation: &Violation) -> Option<Assumption> {
+    if needs_appointed_contract(lab, violation) {
+        return Some(Assumption::UnknownContract);
+    }
+    if passes_attacker_contract(lab) {
+        return Some(Assumption::CallersContract);
+    }
+    if needs_extreme_setup(lab, violation) {
+        return Some(Assumption::ExtremeSetup);
+    }
+    if needs_arbitrary_numbers(lab, violation) || has_made_up_operand(lab) == Some(true) {
+        return Some(Assumption::ArbitraryNumbers);
+    }
+    None
+}
+
+fn needed_by_overflow(lab: &mut Lab<'_>, violation: &Violation) -> Option<Assumption> {
+    if let Some(assumption) = needs_attackers_answers(lab, violation) {
+        return Some(assumption);
+    }
+    needs_arbitrary_numbers(lab, violation).then_some(Assumption::ArbitraryNumbers)
 }
 
 /// Whether a violation is in a dependency, and needs no call of the project's own code. The project has no line to fix then.
@@ -50,16 +71,31 @@ pub(crate) fn needs_only_dependencies(
     attack: Option<&[Transaction]>,
     violation: &Violation,
 ) -> bool {
-    let (harness, build) = (lab.harness, &lab.harness.build);
-    let is_dependency = |source| build.source(source).foreign && !build.source(source).is_test;
-    if !is_dependency(violation.place.source) || is_dependency(harness.compiled().source) {
+    let harness = lab.harness;
+    if !is_dependency(harness, violation.place.source) || is_dependency(harness, harness.compiled().source) {
         return false;
     }
-    let calls = attack.map(<[_]>::to_vec).or_else(|| Some(lab.minimal(violation)?.calls)).unwrap_or_default();
-    let calls_dependency = |call: &Transaction| {
-        harness.contract_of(call.call.target).is_none_or(|contract| is_dependency(build.contract(contract).source))
+    let calls = match attack {
+        Some(attack) => attack.to_vec(),
+        None => lab.minimal(violation).map(|scenario| scenario.calls).unwrap_or_default(),
     };
-    !calls.is_empty() && calls.iter().all(|call| calls_dependency(call) && call.callback_calls().all(calls_dependency))
+    for call in &calls {
+        if calls_project(harness, call) || call.callback_calls().any(|inner| calls_project(harness, inner)) {
+            return false;
+        }
+    }
+    !calls.is_empty()
+}
+
+fn is_dependency(harness: &Harness, source: SourceId) -> bool {
+    let source = harness.build.source(source);
+    source.foreign && !source.is_test
+}
+
+/// Whether a call goes to a contract of the project's own sources.
+fn calls_project(harness: &Harness, call: &Transaction) -> bool {
+    let Some(contract) = harness.contract_of(call.call.target) else { return false };
+    !is_dependency(harness, harness.build.contract(contract).source)
 }
 
 /// Whether the violation needs a malicious contract that only a privileged account can install.
@@ -69,80 +105,119 @@ fn needs_appointed_contract(lab: &mut Lab<'_>, violation: &Violation) -> bool {
         && lab.gap(false).is_none()
 }
 
-/// The answers of mocks without which the violation disappears, if no real dependency gives them.
+/// The return values of stubs without which the violation disappears, if no real dependency returns them.
 fn unrealistic_answers(lab: &mut Lab<'_>, calls: &[Transaction], violation: &Violation) -> Option<Assumption> {
     let table = &lab.harness.calls;
-    let (mut corrections, mut names) = (Vec::new(), BTreeSet::new());
-    for (at, call) in calls.iter().enumerate() {
-        let (function, mut realistic) = (table.function(call.call), call.clone());
-        let is_corrected = function.kind == FunctionKind::Answer
-            && realistic.replace_words(table, |field, word| {
-                let size = match field.leaf(function)? {
-                    Type::Uint(_) if function.name == "decimals" => {
-                        return (word > U256::from(MAX_DECIMALS)).then(|| U256::from(18));
-                    }
-                    Type::Uint(_) if function.name != "allowance" => word,
-                    Type::Int(_) => word.min(word.wrapping_neg()),
-                    _ => return None,
-                };
-                (size.bit_len() > MAX_ANSWER_BITS || word.is_zero() && is_division(violation)).then_some(UNIT)
-            });
-        if is_corrected {
-            corrections.push(Intervention::Replace(at, vec![realistic]));
-            names.insert(format!("`{}`", function.name));
+    let mut corrections = Vec::new();
+    let mut function_names = BTreeSet::new();
+    for (index, call) in calls.iter().enumerate() {
+        let function = table.function(call.call);
+        if function.kind != FunctionKind::Answer {
+            continue;
+        }
+        let mut realistic = call.clone();
+        if realistic.replace_words(table, |field, word| realistic_word(function, field, word, violation)) {
+            corrections.push(Intervention::Replace(index, vec![realistic]));
+            function_names.insert(format!("`{}`", function.name));
         }
     }
-    let scenario = lab.scenario_of(calls.to_vec()).filter(|_| !corrections.is_empty())?;
-    let are_needed = lab.control(&scenario, &corrections, violation).is_held();
-    are_needed.then(|| Assumption::UnrealisticAnswer(Vec::from_iter(names).join(" or ")))
+    if corrections.is_empty() {
+        return None;
+    }
+
+    let scenario = lab.scenario_of(calls.to_vec())?;
+    if !lab.control(&scenario, &corrections, violation).is_held() {
+        return None;
+    }
+    Some(Assumption::UnrealisticAnswer(Vec::from_iter(function_names).join(" or ")))
+}
+
+/// A realistic replacement for a word that a stub's function returns; `None` if the word is realistic already.
+fn realistic_word(function: &Function, field: &Field, word: U256, violation: &Violation) -> Option<U256> {
+    let magnitude = match field.leaf(function)? {
+        Type::Uint(_) if function.name == "decimals" => {
+            return (word > U256::from(MAX_DECIMALS)).then(|| U256::from(18));
+        }
+        // Unlimited allowances are common.
+        Type::Uint(_) if function.name != "allowance" => word,
+        Type::Int(_) => word.min(word.wrapping_neg()),
+        _ => return None,
+    };
+    let is_too_large = magnitude.bit_len() > MAX_ANSWER_BITS;
+    let may_be_zero_divisor = word.is_zero() && is_division(violation);
+    (is_too_large || may_be_zero_divisor).then_some(UNIT)
 }
 
 /// Whether the violation disappears once every stub returns 1e18 for each number. A stub's zeros and fuzzed values say
 /// nothing about the real contract.
 fn needs_arbitrary_numbers(lab: &mut Lab<'_>, violation: &Violation) -> bool {
     let table = &lab.harness.calls;
-    let is_number = |call: &CallId| {
-        let function = table.function(*call);
-        function.kind == FunctionKind::Answer
-            && matches!(function.inputs[..], [Parameter { ty: Type::Uint(64..), .. }])
-            && !matches!(&*function.name, "allowance" | "balanceOf" | "decimals")
-    };
-    let answers = table.calls().iter().copied().filter(is_number).map(|call| {
-        let mut answer = Transaction::with_nothing(call, World::owner(), table);
-        map_amounts(table, &mut answer, |_| UNIT);
-        answer
-    });
-    let mut calls: Vec<Transaction> = answers.collect();
-    let has_stand_in = !calls.is_empty();
-    calls.extend(lab.sequence.transactions.iter().filter(|transaction| !is_number(&transaction.call)).cloned());
-    has_stand_in && lab.scenario_of(calls).is_some_and(|it| lab.control(&it, &[], violation).is_held())
+    let mut calls = Vec::new();
+    for &call in table.calls() {
+        if sets_stub_number(table.function(call)) {
+            let mut answer = Transaction::with_nothing(call, World::owner(), table);
+            map_amounts(table, &mut answer, |_| UNIT);
+            calls.push(answer);
+        }
+    }
+    if calls.is_empty() {
+        return false;
+    }
+
+    for transaction in &lab.sequence.transactions {
+        if !sets_stub_number(table.function(transaction.call)) {
+            calls.push(transaction.clone());
+        }
+    }
+    let Some(scenario) = lab.scenario_of(calls) else { return false };
+    lab.control(&scenario, &[], violation).is_held()
+}
+
+/// Whether a function sets a number that a stub returns, such as a price. The getters of ERC-20 do not count.
+fn sets_stub_number(function: &Function) -> bool {
+    function.kind == FunctionKind::Answer
+        && matches!(function.inputs[..], [Parameter { ty: Type::Uint(64..), .. }])
+        && !matches!(function.name.as_str(), "allowance" | "balanceOf" | "decimals")
 }
 
 /// Whether the last call passes the attacker's contract where the code expects a contract of some type.
-fn names_own_contract(lab: &Lab<'_>) -> bool {
-    let (table, Some(last)) = (&lab.harness.calls, lab.last_call()) else { return false };
-    let (call, function) = (&last.calls[0], table.function(last.calls[0].call));
-    let is_own = |(field, word): &(Field, U256)| {
-        let account = Address::from_word((*word).into());
-        let has_code =
-            last.start.has_code(account) || call.callback.as_ref().is_some_and(|callback| callback.account == account);
-        matches!(field.leaf(function), Some(Type::Contract { .. })) && is_actor(account) && has_code
-    };
-    call.words(table).iter().any(is_own)
+fn passes_attacker_contract(lab: &Lab<'_>) -> bool {
+    let table = &lab.harness.calls;
+    let Some(last) = lab.last_call() else { return false };
+    let call = &last.calls[0];
+    let function = table.function(call.call);
+    for (field, word) in call.words(table) {
+        if !matches!(field.leaf(function), Some(Type::Contract { .. })) {
+            continue;
+        }
+        let account = Address::from_word(word.into());
+        let has_callback = call.callback.as_ref().is_some_and(|callback| callback.account == account);
+        if is_actor(account) && (last.start.has_code(account) || has_callback) {
+            return true;
+        }
+    }
+    false
 }
 
-/// Whether the violation needs a setup with a number above any real amount.
-fn needs_drawn_setup(lab: &mut Lab<'_>, violation: &Violation) -> bool {
+/// Whether the violation needs a fuzzed setup with a number above any real amount.
+fn needs_extreme_setup(lab: &mut Lab<'_>, violation: &Violation) -> bool {
     let setup = &lab.sequence.setup;
-    let is_drawn = setup != lab.harness.planned_setup(setup)
-        && setup.deployments().any(|deployment| deployment.arguments.iter().any(is_extreme));
-    let planned = is_drawn.then(|| lab.starts().into_iter().next()).flatten();
-    planned.is_some_and(|start| {
-        lab.control(&Scenario::new(start, lab.sequence.transactions.clone()), &[], violation).is_held()
-    })
+    if setup == lab.harness.planned_setup(setup) {
+        return false;
+    }
+    if !setup.deployments().any(|deployment| deployment.arguments.iter().any(is_extreme)) {
+        return false;
+    }
+    let Some(planned_start) = lab.starts().into_iter().next() else { return false };
+    let scenario = Scenario::new(planned_start, lab.sequence.transactions.clone());
+    lab.control(&scenario, &[], violation).is_held()
 }
 
+/// Whether a value is or contains a number above any real amount.
 fn is_extreme(value: &Value) -> bool {
-    value.as_uint().is_some_and(|it| it.0.bit_len() > MAX_ANSWER_BITS)
-        || value.as_fixed_seq().or(value.as_array()).is_some_and(|items| items.iter().any(is_extreme))
+    if let Some((number, _)) = value.as_uint() {
+        return number.bit_len() > MAX_ANSWER_BITS;
+    }
+    let items = value.as_fixed_seq().or(value.as_array());
+    items.is_some_and(|items| items.iter().any(is_extreme))
 }

@@ -1,9 +1,10 @@
-//! Shifts a call to other blocks that a proposer or the sender can choose.
+//! Judges dependence on block values. A call runs again in the nearby blocks that a proposer or its sender can choose.
+//! It depends on the block if other accounts are paid there, or if it stores or returns a pseudo-random number.
 
 use super::judgement::{Judgement, first_violation, judged};
 use crate::{
     attack::{Lab, Sighting},
-    experiment::{Asset, Divergence, Intervention, Override, Record, Runner, magnitude},
+    experiment::{Asset, Divergence, Intervention, Override, Record, Runner, Scenario, magnitude},
     witness::{Counterfactual, Moved, Mover, Place, RandomWord, Violation},
 };
 use alloy_primitives::{Address, B256, U256};
@@ -28,37 +29,63 @@ const MAX_DRAWS: usize = 2;
 /// Blocks after which `blockhash` returns zero.
 const HASH_WINDOW: i64 = 256;
 /// The seconds or blocks by which a proposer or a sender can shift a call. Heuristic.
-const MOST: i64 = 15;
-
+const MAX_SHIFT: i64 = 15;
 /// The bits of a random number that was reduced to a range. Heuristic.
 const DRAW_BITS: usize = 32;
 
 /// A block in which the last call pays other accounts, and the transactions that show it. The recipient must alternate
 /// from block to block, or depend on a hash of block values: a deadline changes it only once.
 pub fn payout(lab: &mut Lab<'_>, mover: Mover, violation: &Violation) -> Judgement<(Moved, Vec<Transaction>)> {
-    let Some(scenario) = lab.scenario().filter(|it| it.calls[it.last()].is_plain()) else {
+    let Some(scenario) = lab.scenario() else { return Judgement::NotApplicable };
+    if !scenario.calls[scenario.last()].is_plain() {
         return Judgement::NotApplicable;
-    };
-    // Equal deposits come from different accounts, so that there are several possible winners.
-    let (senders, mut spread) = (World::senders(), scenario.clone());
-    for (at, call) in spread.calls.iter_mut().enumerate().filter(|(_, call)| !call.value.is_zero()) {
-        call.sender = senders[scenario.calls[..at].iter().filter(|it| it.call == call.call).count() % senders.len()];
     }
-    let spread = (spread.calls != scenario.calls).then_some(spread);
-    first_violation([scenario].into_iter().chain(spread), |scenario| {
-        judged(lab, |lab| {
-            let Sighting { run, failure } = lab.sighting(&scenario, violation)?;
-            let token = if let FailureKind::TokenMove { token, .. } = failure.kind { Some(token) } else { None };
-            let reads: Vec<_> =
-                lab.runner.executor.observation().reads.iter().map(|read| (read.address, read.slot)).collect();
-            let writes =
-                |at: &usize| run.records[*at].before.differs_at(&run.records[*at].after, reads.iter().copied());
-            let mut deciding =
-                [scenario.last()].into_iter().chain((0..scenario.last()).rev().filter(writes).take(MAX_DRAWS));
-            let moved = deciding.find_map(|at| sweep(lab, mover, token, &run.records[at..]));
-            Some(Judgement::of(moved.map(|it| (it, scenario.calls))))
-        })
-    })
+    let with_more_players = with_distinct_depositors(&scenario);
+    let mut scenarios = vec![scenario];
+    scenarios.extend(with_more_players);
+    first_violation(scenarios, |scenario| judged(lab, |lab| judge_payout(lab, mover, scenario, violation)))
+}
+
+/// The scenario in which the senders take turns at each function that is called with ether, so that there are several
+/// possible winners. `None` if that changes nothing.
+fn with_distinct_depositors(scenario: &Scenario) -> Option<Scenario> {
+    let senders = World::senders();
+    let mut changed = scenario.clone();
+    for (index, call) in changed.calls.iter_mut().enumerate() {
+        if call.value.is_zero() {
+            continue;
+        }
+        let turn = scenario.calls[..index].iter().filter(|earlier| earlier.call == call.call).count();
+        call.sender = senders[turn % senders.len()];
+    }
+    (changed.calls != scenario.calls).then_some(changed)
+}
+
+/// Shifts the paying call, and then the latest calls that wrote storage which it reads.
+fn judge_payout(
+    lab: &mut Lab<'_>,
+    mover: Mover,
+    scenario: Scenario,
+    violation: &Violation,
+) -> Option<Judgement<(Moved, Vec<Transaction>)>> {
+    let Sighting { run, failure } = lab.sighting(&scenario, violation)?;
+    let token = if let FailureKind::TokenMove { token, .. } = failure.kind { Some(token) } else { None };
+    let reads = &lab.runner.executor.observation().reads;
+    let read_slots: Vec<(Address, U256)> = reads.iter().map(|read| (read.address, read.slot)).collect();
+
+    let earlier_writers = (0..scenario.last()).rev().filter(|index| {
+        let record = &run.records[*index];
+        record.before.differs_at(&record.after, read_slots.iter().copied())
+    });
+    let mut deciding_calls = vec![scenario.last()];
+    deciding_calls.extend(earlier_writers.take(MAX_DRAWS));
+
+    for index in deciding_calls {
+        if let Some(moved) = sweep(lab, mover, token, &run.records[index..]) {
+            return Some(Judgement::Violated((moved, scenario.calls)));
+        }
+    }
+    Some(Judgement::Held(()))
 }
 
 /// A call's use of a pseudo-random value, most serious first.
@@ -71,13 +98,46 @@ pub(crate) enum Draw {
     ReturnsNumber,
 }
 
+/// A word that rises and falls as a call is shifted further.
+struct DrawnWord {
+    draw: Draw,
+    /// The slot that the word is stored in; `None` if the word is returned.
+    slot: Option<SlotAccess>,
+}
+
 /// An instruction that reads a block value.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct BlockRead {
-    at: (ProgramId, u32),
+    program: ProgramId,
+    pc: u32,
     pub(crate) range: SourceRange,
     /// Whether the value is a block's hash or randomness, as opposed to its number or timestamp.
     pub(crate) is_random: bool,
+}
+
+/// The part of a call that sees a later block.
+#[derive(Clone, Copy)]
+enum Shift {
+    WholeCall(Mover),
+    OneRead(BlockRead),
+}
+
+impl Shift {
+    /// Executes a call `by` seconds or blocks later.
+    fn execute(self, executor: &mut Executor, before: &Snapshot, call: &Call, by: i64) -> Outcome {
+        match self {
+            Self::WholeCall(mover) => {
+                let moment = mover.moved(call.moment, by);
+                executor.execute(before, &Call { moment, ..call.clone() })
+            }
+            Self::OneRead(read) => {
+                executor.shift_block_read(Some(((read.program, read.pc), by.unsigned_abs())));
+                let outcome = executor.execute(before, call);
+                executor.shift_block_read(None);
+                outcome
+            }
+        }
+    }
 }
 
 /// The draw that the last step makes from the block value that it reads at `place`, and whether it uses that value as
@@ -90,95 +150,119 @@ pub(crate) fn draw_at(lab: &mut Lab<'_>, mover: Mover, place: Place) -> Option<(
     lab.replay_last_step()?;
     let mut reads = last_reads(lab, mover);
     let read = *reads.iter().find(|read| read.range == (place.source, place.span))?;
-    let reads_elsewhere = reads.len() > 1;
-    reads.retain(|it| it.at.0 == read.at.0);
-    lab.witness.related = related(&reads);
+    let has_other_reads = reads.len() > 1;
+    reads.retain(|other| other.program == read.program);
+    lab.witness.related = related_locations(&reads);
+
     let executor = &mut lab.runner.executor;
-    let (call, before) = (executor.last_call()?.clone(), executor.before().clone());
-    if read.is_random {
-        let (draw, slot) = draw(executor, mover)?;
-        lab.witness.random_word = random_word(executor, (&before, &call), mover, slot);
-        return Some((draw, true));
-    }
-    let shifted = |executor: &mut Executor, before: &Snapshot, call: &Call, by: i64| {
-        executor.shift_block_read(Some((read.at, by.unsigned_abs())));
-        let outcome = executor.execute(before, call);
-        executor.shift_block_read(None);
-        outcome
-    };
-    let mut is_entropy = hashes_block(mover, &executor.observation().preimages, call.moment);
-    if is_entropy && reads_elsewhere {
+    let call = executor.last_call()?.clone();
+    let before = executor.before().clone();
+    let shift = if read.is_random { Shift::WholeCall(mover) } else { Shift::OneRead(read) };
+    let mut is_entropy = read.is_random || hashes_block(mover, &executor.observation().preimages, call.moment);
+    if is_entropy && !read.is_random && has_other_reads {
+        // The hashed value may come from another read. It comes from this one if it shifts with it.
         executor.set_detailed(true);
-        shifted(executor, &before, &call, MOST);
+        shift.execute(executor, &before, &call, MAX_SHIFT);
         executor.set_detailed(false);
-        is_entropy = hashes_block(mover, &executor.observation().preimages, mover.moved(call.moment, MOST));
+        is_entropy = hashes_block(mover, &executor.observation().preimages, mover.moved(call.moment, MAX_SHIFT));
     }
     // Remainders of interest and rewards also rise and fall with time.
     if !is_entropy && mover == Mover::Seconds {
         return None;
     }
-    let (draw, slot) = draw_under(executor, shifted)?;
-    lab.witness.random_word = random_word(executor, (&before, &call), mover, slot);
-    Some((draw, is_entropy))
+
+    let drawn = drawn_word(executor, shift)?;
+    lab.witness.random_word = random_word(executor, &before, &call, mover, drawn.slot);
+    Some((drawn.draw, is_entropy))
 }
 
-/// The next block in which a call leaves another word in this slot, or without one returns another.
+/// The next block in which a call leaves another word in this slot, or without a slot returns another word.
 fn random_word(
     executor: &mut Executor,
-    (before, call): (&Snapshot, &Call),
+    before: &Snapshot,
+    call: &Call,
     mover: Mover,
     slot: Option<SlotAccess>,
 ) -> Option<RandomWord> {
-    let mut word_at = |moment| {
-        let outcome = executor.execute(before, &Call { moment, ..call.clone() });
-        let returned = || outcome.output.get(..32).map(U256::from_be_slice);
-        let word = slot.map_or_else(returned, |it| Some(executor.slot_after(it.address, it.slot)));
-        word.filter(|_| outcome.status == Status::Success)
-    };
-    let first = word_at(call.moment)?;
-    let mut later = (1..=MOST).map(|by| mover.moved(call.moment, by));
-    Some(RandomWord { slot, other_block: later.find(|it| word_at(*it).is_some_and(|word| word != first))? })
-}
-
-/// The draw that the executor's last call makes over the next blocks.
-fn draw(executor: &mut Executor, mover: Mover) -> Option<(Draw, Option<SlotAccess>)> {
-    draw_under(executor, |executor, before, call, by| {
-        executor.execute(before, &Call { moment: mover.moved(call.moment, by), ..call.clone() })
-    })
-}
-
-/// A word that the executor's last call stores or returns, and that rises and falls as the call is shifted further, with
-/// its slot.
-fn draw_under(
-    executor: &mut Executor,
-    shifted: impl Fn(&mut Executor, &Snapshot, &Call, i64) -> Outcome,
-) -> Option<(Draw, Option<SlotAccess>)> {
-    let (call, before) = (executor.last_call()?.clone(), executor.before().clone());
-    let (mut slots, mut ends, mut returned) = (BTreeSet::new(), Vec::new(), Vec::new());
-    for by in 0..=MOST {
-        let outcome = shifted(executor, &before, &call, by);
-        if outcome.status == Status::Success {
-            slots.extend(before.changes(executor.after()).into_iter().map(|change| (change.0, change.1)));
-            ends.push(executor.after().clone());
-            returned.extend(outcome.output.get(..32).map(U256::from_be_slice));
+    let first = resulting_word(executor, before, call, slot)?;
+    for by in 1..=MAX_SHIFT {
+        let other_block = mover.moved(call.moment, by);
+        let later_call = Call { moment: other_block, ..call.clone() };
+        if resulting_word(executor, before, &later_call, slot).is_some_and(|word| word != first) {
+            return Some(RandomWord { slot, other_block });
         }
     }
-    let stored = slots.into_iter().filter_map(|(address, slot)| {
-        let bits = random_bits(&Vec::from_iter(ends.iter().map(|end| end.slot(address, slot))))?;
-        Some((
-            if bits <= DRAW_BITS { Draw::StoresNumber } else { Draw::StoresWord },
-            Some(SlotAccess { address, slot }),
-        ))
-    });
-    let returned = || random_bits(&returned).filter(|bits| *bits <= DRAW_BITS).map(|_| (Draw::ReturnsNumber, None));
-    stored.min_by_key(|(draw, _)| *draw).or_else(returned)
+    None
+}
+
+/// The word that a successful call leaves in this slot, or without a slot returns.
+fn resulting_word(executor: &mut Executor, before: &Snapshot, call: &Call, slot: Option<SlotAccess>) -> Option<U256> {
+    let outcome = executor.execute(before, call);
+    if outcome.status != Status::Success {
+        return None;
+    }
+    match slot {
+        Some(SlotAccess { address, slot }) => Some(executor.slot_after(address, slot)),
+        None => returned_word(&outcome),
+    }
+}
+
+fn returned_word(outcome: &Outcome) -> Option<U256> {
+    outcome.output.get(..32).map(U256::from_be_slice)
+}
+
+/// The most serious draw that the executor's last call makes, judging by its results in the next blocks.
+fn drawn_word(executor: &mut Executor, shift: Shift) -> Option<DrawnWord> {
+    let call = executor.last_call()?.clone();
+    let before = executor.before().clone();
+    let mut written_slots = BTreeSet::new();
+    let mut end_states = Vec::new();
+    let mut returned_words = Vec::new();
+    for by in 0..=MAX_SHIFT {
+        let outcome = shift.execute(executor, &before, &call, by);
+        if outcome.status != Status::Success {
+            continue;
+        }
+        for (address, slot, ..) in before.changes(executor.after()) {
+            written_slots.insert(SlotAccess { address, slot });
+        }
+        end_states.push(executor.after().clone());
+        returned_words.extend(returned_word(&outcome));
+    }
+
+    if let Some(stored) = stored_draw(&written_slots, &end_states) {
+        return Some(stored);
+    }
+    let bits = random_bits(&returned_words)?;
+    (bits <= DRAW_BITS).then_some(DrawnWord { draw: Draw::ReturnsNumber, slot: None })
+}
+
+/// The most serious draw among slots whose words rise and fall from one state to the next.
+fn stored_draw(slots: &BTreeSet<SlotAccess>, states: &[Snapshot]) -> Option<DrawnWord> {
+    let mut draws = Vec::new();
+    for &access in slots {
+        let words: Vec<U256> = states.iter().map(|state| state.slot(access.address, access.slot)).collect();
+        let Some(bits) = random_bits(&words) else { continue };
+        let draw = if bits <= DRAW_BITS { Draw::StoresNumber } else { Draw::StoresWord };
+        draws.push(DrawnWord { draw, slot: Some(access) });
+    }
+    draws.into_iter().min_by_key(|drawn| drawn.draw)
 }
 
 /// The number of bits in which the words differ, if they rise and fall repeatedly.
 fn random_bits(words: &[U256]) -> Option<usize> {
-    let count = |way| words.windows(2).filter(|pair| pair[0].cmp(&pair[1]) == way).count();
-    let differing = words.windows(2).fold(U256::ZERO, |bits, pair| bits | (pair[0] ^ pair[1]));
-    (count(Ordering::Less) > 1 && count(Ordering::Greater) > 1).then(|| differing.count_ones())
+    let mut rises = 0;
+    let mut falls = 0;
+    let mut differing_bits = U256::ZERO;
+    for pair in words.windows(2) {
+        match pair[0].cmp(&pair[1]) {
+            Ordering::Less => rises += 1,
+            Ordering::Greater => falls += 1,
+            Ordering::Equal => {}
+        }
+        differing_bits |= pair[0] ^ pair[1];
+    }
+    (rises > 1 && falls > 1).then(|| differing_bits.count_ones())
 }
 
 /// The reads of the shifted block field in the executor's last call.
@@ -187,7 +271,8 @@ fn last_reads(lab: &Lab<'_>, mover: Mover) -> Vec<BlockRead> {
     visits.flat_map(|visit| reads(&lab.harness.programs, visit.program, visit.block, mover)).collect()
 }
 
-fn related(reads: &[BlockRead]) -> Vec<(SourceRange, &'static str)> {
+/// The locations of reads for a finding, those of hashes and randomness first.
+fn related_locations(reads: &[BlockRead]) -> Vec<(SourceRange, &'static str)> {
     let ranges = BTreeSet::from_iter(reads.iter().map(|read| (!read.is_random, read.range)));
     ranges.into_iter().map(|(_, range)| (range, "the deciding call reads this block value")).collect()
 }
@@ -204,94 +289,163 @@ pub(crate) fn reads(
         Mover::Seconds => &[opcode::TIMESTAMP],
         Mover::Blocks => &[opcode::NUMBER, opcode::BLOCKHASH, opcode::DIFFICULTY],
     };
-    let instructions = program
-        .instructions_of(program.block(block))
-        .iter()
-        .filter(|instruction| opcodes.contains(&instruction.opcode));
-    instructions.filter_map(move |it| {
-        let is_random = matches!(it.opcode, opcode::BLOCKHASH | opcode::DIFFICULTY);
-        Some(BlockRead { at: (id, it.pc), range: program.range(it.pc)?, is_random })
+    let instructions = program.instructions_of(program.block(block));
+    instructions.iter().filter_map(move |instruction| {
+        if !opcodes.contains(&instruction.opcode) {
+            return None;
+        }
+        let range = program.range(instruction.pc)?;
+        let is_random = matches!(instruction.opcode, opcode::BLOCKHASH | opcode::DIFFICULTY);
+        Some(BlockRead { program: id, pc: instruction.pc, range, is_random })
     })
 }
 
-/// Shifts the block of the first of these calls, and looks at the recipients of the last.
+/// The accounts that are paid if the deciding call runs in a certain block.
+struct BlockPayout {
+    moment: Moment,
+    recipients: BTreeSet<Address>,
+}
+
+/// Runs the first of these calls in each nearby block. Returns the nearest block in which the last call pays other
+/// accounts, if the recipients change often enough to rule out a deadline.
 fn sweep(lab: &mut Lab<'_>, mover: Mover, token: Option<Address>, records: &[Rc<Record>]) -> Option<Moved> {
-    let (shifted, mut scenario) = (&records[0], records[0].scenario());
-    let (run, now) = (lab.runner.run(&scenario)?, shifted.after.moment());
-    let (reads, is_draw) = (last_reads(lab, mover), records.len() > 1);
-    let is_hashed = reads.iter().any(|read| read.is_random) || hashes_block(mover, &run.preimages, now);
-    if reads.is_empty() || is_draw && draw(&mut lab.runner.executor, mover).is_none() {
+    let deciding = &records[0];
+    let is_earlier_draw = records.len() > 1;
+    let now = deciding.after.moment();
+    let mut scenario = deciding.scenario();
+    let run = lab.runner.run(&scenario)?;
+    let reads = last_reads(lab, mover);
+    if reads.is_empty() {
         return None;
     }
+    if is_earlier_draw && drawn_word(&mut lab.runner.executor, Shift::WholeCall(mover)).is_none() {
+        return None;
+    }
+
     scenario.calls.extend(records[1..].iter().map(|record| record.transaction.clone()));
-    let mut paid = BTreeMap::new();
-    for (by, moment) in mover.others(now, shifted.before.moment()).chain([(0, now)]) {
-        let run = lab.runner.run(&lab.vary(&scenario, &[Intervention::Override(0, Override::Block(moment))]))?;
-        // The claim of a prize may revert for the loser.
-        if run.records[0].succeeded() {
-            paid.insert(by, (moment, recipients(&mut lab.runner, run.last(), token)));
+    let mut payouts = BTreeMap::new();
+    for (offset, moment) in mover.others(now, deciding.before.moment()).chain([(0, now)]) {
+        let shifted = lab.vary(&scenario, &[Intervention::Override(0, Override::Block(moment))]);
+        let shifted_run = lab.runner.run(&shifted)?;
+        // Only the deciding call has to succeed. The claim of a prize may revert for the loser.
+        if shifted_run.records[0].succeeded() {
+            let recipients = recipients(&mut lab.runner, shifted_run.last(), token);
+            payouts.insert(offset, BlockPayout { moment, recipients });
         }
     }
-    let changes = |account| {
-        paid.values()
-            .zip(paid.values().skip(1))
-            .filter(|(one, next)| one.1.contains(account) != next.1.contains(account))
-            .count()
+
+    let is_hashed = reads.iter().any(|read| read.is_random) || hashes_block(mover, &run.preimages, now);
+    let needed_changes = if is_earlier_draw {
+        // A claim by a hashed id works in one block only, which makes two changes.
+        3
+    } else if is_hashed {
+        1
+    } else {
+        2
     };
-    // A claim by a hashed id works in one block only, which makes two changes.
-    let needed = if is_draw { 3 } else { 2 - usize::from(is_hashed) };
-    let (_, here) = paid.get(&0).filter(|_| ACTORS.iter().any(|actor| changes(&actor.address) >= needed))?;
-    let (by, (moment, there)) =
-        paid.iter().filter(|(_, it)| it.1 != *here).min_by_key(|(by, _)| (by.abs(), **by < 0))?;
-    let who = *here.difference(there).chain(there.difference(here)).next()?;
-    // A test can move only its last call to another block.
-    if !is_draw {
-        lab.prove(Counterfactual::of(
-            "in another block",
-            Divergence::Recipient { account: who, token, block: *moment },
-        ));
+    if !ACTORS.iter().any(|actor| count_changes(&payouts, actor.address) >= needed_changes) {
+        return None;
     }
-    lab.witness.related = related(&reads);
-    Some(Moved { moment: *moment, by: *by, who, is_paid: here.contains(&who), token })
+    let moved = nearest_difference(&payouts, token)?;
+
+    // A test can move only its last call to another block.
+    if !is_earlier_draw {
+        let divergence = Divergence::Recipient { account: moved.who, token, block: moved.moment };
+        lab.prove(Counterfactual::of("in another block", divergence));
+    }
+    lab.witness.related = related_locations(&reads);
+    Some(moved)
+}
+
+/// How often an account changes between paid and unpaid from one block to the next.
+fn count_changes(payouts: &BTreeMap<i64, BlockPayout>, account: Address) -> usize {
+    let is_paid: Vec<bool> = payouts.values().map(|payout| payout.recipients.contains(&account)).collect();
+    is_paid.windows(2).filter(|pair| pair[0] != pair[1]).count()
+}
+
+/// The nearest block with other recipients than the one at offset zero. Of two that are equally near, the later one.
+fn nearest_difference(payouts: &BTreeMap<i64, BlockPayout>, token: Option<Address>) -> Option<Moved> {
+    let actual = &payouts.get(&0)?.recipients;
+    let differing = payouts.iter().filter(|(_, payout)| payout.recipients != *actual);
+    let (&by, other) = differing.min_by_key(|(offset, _)| (offset.abs(), offset.is_negative()))?;
+
+    let losers = actual.difference(&other.recipients);
+    let winners = other.recipients.difference(actual);
+    let who = *losers.chain(winners).next()?;
+    Some(Moved { moment: other.moment, by, who, is_paid: actual.contains(&who), token })
 }
 
 /// The actors that a transaction pays in ether or in a token. The sender's `msg.value` is left aside.
 pub(crate) fn recipients(runner: &mut Runner<'_>, record: &Record, token: Option<Address>) -> BTreeSet<Address> {
-    let (Transaction { sender, value, .. }, ledger) = (&record.transaction, runner.ledger(record));
-    let gains = ledger.entries().filter(|(asset, _, change)| asset.token() == token && change.is_positive());
-    let is_refunded = token.is_none() && record.succeeded() && magnitude(ledger.change(Asset::Ether, *sender)) < *value;
-    gains.map(|(_, account, _)| account).chain(is_refunded.then_some(*sender)).filter(|it| is_actor(*it)).collect()
+    let call = &record.transaction;
+    let ledger = runner.ledger(record);
+    let mut recipients = BTreeSet::new();
+    for (asset, account, change) in ledger.entries() {
+        if asset.token() == token && change.is_positive() {
+            recipients.insert(account);
+        }
+    }
+    // A sender that gets part of its `msg.value` back is paid, although its balance falls.
+    let sender_change = magnitude(ledger.change(Asset::Ether, call.sender));
+    if token.is_none() && record.succeeded() && sender_change < call.value {
+        recipients.insert(call.sender);
+    }
+    recipients.retain(|account| is_actor(*account));
+    recipients
 }
 
 /// Whether the last call hashes a block value other than to make a mapping key.
 fn hashes_block(mover: Mover, preimages: &[Preimage], now: Moment) -> bool {
-    let words = mover.words(now);
-    let has = |bytes: &[u8]| words.iter().any(|word| has_part(bytes, word.as_slice()));
-    let is_key = |bytes: &[u8]| bytes.len() == 64 && bytes[32..56] == [0; 24] && !has(&bytes[32..]);
-    let is_id =
-        |hash: &B256| preimages.iter().any(|preimage| preimage.bytes.starts_with(&hash[..]) && is_key(&preimage.bytes));
-    preimages.iter().any(|preimage| has(&preimage.bytes) && !is_key(&preimage.bytes) && !is_id(&preimage.hash))
+    let block_words = mover.words(now);
+    for preimage in preimages {
+        if !contains_any(&preimage.bytes, &block_words) || is_mapping_access(&preimage.bytes, &block_words) {
+            continue;
+        }
+        // A hash that serves as a mapping key is an id.
+        let is_id = preimages
+            .iter()
+            .any(|other| other.bytes.starts_with(&preimage.hash[..]) && is_mapping_access(&other.bytes, &block_words));
+        if !is_id {
+            return true;
+        }
+    }
+    false
+}
+
+/// Whether hashed bytes are a key and a mapping's slot. That slot is a small number, but none of the block's values.
+fn is_mapping_access(bytes: &[u8], block_words: &[B256]) -> bool {
+    bytes.len() == 64 && bytes[32..56] == [0; 24] && !contains_any(&bytes[32..], block_words)
+}
+
+fn contains_any(bytes: &[u8], words: &[B256]) -> bool {
+    words.iter().any(|word| has_part(bytes, word.as_slice()))
 }
 
 impl Mover {
     /// Other blocks with their offsets from `now`, the nearest first. None is earlier than `before`.
     pub(crate) fn others(self, now: Moment, before: Moment) -> impl Iterator<Item = (i64, Moment)> {
+        let nearby = (1..=MAX_SHIFT).flat_map(|by| [by, -by]);
         // After a long wait, also a block in which the hashes had not expired yet.
         let waited = i64::try_from(now.number.saturating_sub(before.number)).unwrap_or(i64::MAX);
-        let in_time = (self == Self::Blocks && waited > HASH_WINDOW).then(|| HASH_WINDOW / 2 - waited);
-        let others = (1..=MOST).flat_map(|by| [by, -by]).chain(in_time).map(move |by| (by, self.moved(now, by)));
+        let hashes_expired = self == Self::Blocks && waited > HASH_WINDOW;
+        let before_expiry = hashes_expired.then(|| HASH_WINDOW / 2 - waited);
+
+        let others = nearby.chain(before_expiry).map(move |by| (by, self.moved(now, by)));
         others.filter(move |(_, other)| other.timestamp >= before.timestamp && other.number >= before.number)
     }
 
     /// The block's values as words of 32 bytes, which contracts hash.
     fn words(self, now: Moment) -> Vec<B256> {
-        let word = |number: u64| B256::from(U256::from(number));
         match self {
-            Self::Seconds => vec![word(now.timestamp)],
+            Self::Seconds => vec![B256::from(U256::from(now.timestamp))],
             Self::Blocks => {
-                let mut words = vec![word(now.number), block_hash(now.number.saturating_sub(1))];
+                let number = B256::from(U256::from(now.number));
+                let parent_hash = block_hash(now.number.saturating_sub(1));
+                let mut words = vec![number, parent_hash];
                 // Zero would match unrelated preimages.
-                words.extend((!now.prevrandao.is_zero()).then(|| B256::from(now.prevrandao)));
+                if !now.prevrandao.is_zero() {
+                    words.push(B256::from(now.prevrandao));
+                }
                 words
             }
         }

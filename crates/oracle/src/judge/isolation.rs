@@ -1,4 +1,5 @@
-//! Whether a test's failure depends on the forge version: since 1.8, `isolate` is on by default.
+//! Judges whether a test's failure depends on the forge version. Since forge 1.8, `isolate` is on by default, so the
+//! sequence is replayed with the opposite value of that setting.
 
 use crate::{
     attack::{Lab, effects::callee},
@@ -8,7 +9,10 @@ use crate::{
 use alloy_primitives::Address;
 use bellwether_evm::evm::{CallKind, Outcome, Snapshot, Status};
 use bellwether_source::project::{ChainConfig, Level};
-use bellwether_world::harness::{Action, HarnessKind};
+use bellwether_world::{
+    harness::{Action, HarnessKind},
+    input::{CallTable, Transaction},
+};
 use revm::context::result::HaltReason;
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -19,13 +23,19 @@ const UNDECIDED: &str =
 /// not pin forge either, the test may pass with the user's forge, so the finding is lowered.
 pub(crate) fn triage(lab: &mut Lab<'_>, violation: &Violation, ended: Option<&Status>) {
     let harness = lab.harness;
-    let Some(chain) = harness.world.genesis.chain().filter(|_| harness.kind() == HarnessKind::Test) else { return };
+    if harness.kind() != HarnessKind::Test {
+        return;
+    }
+    let Some(chain) = harness.world.genesis.chain() else { return };
     let Some(source) = &chain.isolate_source else { return };
     // An endless loop takes long to run again, and isolation does not end it.
     if matches!(ended, Some(Status::Halt(HaltReason::OutOfGas(_)))) {
         return;
     }
-    if !passes_on(lab, violation, ChainConfig { isolate: !chain.isolate, ..ChainConfig::clone(chain) }) {
+
+    let opposite = !chain.isolate;
+    let other_chain = ChainConfig { isolate: opposite, ..ChainConfig::clone(chain) };
+    if !passes_on(lab, violation, other_chain) {
         return;
     }
     if chain.is_isolation_guessed() {
@@ -35,47 +45,101 @@ pub(crate) fn triage(lab: &mut Lab<'_>, violation: &Violation, ended: Option<&St
             "it fails before forge 1.8, and passes with `isolate = true`, the default since then; set `isolate` in foundry.toml",
         );
     } else {
-        let (other, own) = (!chain.isolate, if chain.isolate { "on" } else { "off" });
-        lab.witness.hint =
-            Some(format!("It passes with `isolate = {other}`; isolation is {own} by default in {source}."));
+        let current = if chain.isolate { "on" } else { "off" };
+        let hint = format!("It passes with `isolate = {opposite}`; isolation is {current} by default in {source}.");
+        lab.witness.hint = Some(hint);
     }
 }
 
-/// Whether the same calls reach the same code on another chain, and the last one succeeds without a violation. An isolated
-/// call raises its sender's nonce, so later contracts get other addresses, to which the calls are redirected.
+/// Whether the same calls reach the same code on another chain, and the last one succeeds without a violation.
 fn passes_on(lab: &mut Lab<'_>, violation: &Violation, chain: ChainConfig) -> bool {
-    let (table, genesis, sequence) = (&lab.harness.calls, &lab.harness.world.genesis, lab.sequence);
-    let (mut own, mut other) = (genesis.clone(), genesis.clone().with_chain(Arc::new(chain)));
+    let genesis = &lab.harness.world.genesis;
+    let mut chains = ChainPair {
+        own: genesis.clone(),
+        other: genesis.clone().with_chain(Arc::new(chain)),
+        other_addresses: BTreeMap::new(),
+    };
+    let sequence = lab.sequence;
     let setup = sequence.setup.steps();
     let actions = setup.iter().map(Action::of).chain(sequence.transactions.iter().map(Action::Call));
-    let (mut moved, mut last) = (BTreeMap::new(), None);
-    for (at, action) in actions.enumerate() {
-        let mut redirected = action.transaction().cloned();
-        if let Some(call) = &mut redirected {
-            let there = |account: Address| moved.get(&account).copied().unwrap_or(account);
-            let to = callee(table, call);
-            let is_lost = |it: Address| {
-                (it == to || call.names(it, table)) && !lab.is_same_code(&own.code(it), &other.code(there(it)))
-            };
-            if own.contracts().any(is_lost) {
-                return false;
-            }
-            map_accounts(table, call, &there);
-            call.at = Some(there(to)).filter(|it| *it != to).or(call.at);
-        }
-        let (_, created) = act(lab, action, &mut own);
-        lab.free_runs += 1;
-        let (outcome, twins) = act(lab, redirected.as_ref().map_or(action, Action::Call), &mut other);
-        if outcome.is_void() || at < setup.len() && outcome.status != Status::Success {
+
+    let mut last_outcome = None;
+    for (index, action) in actions.enumerate() {
+        let Some(outcome) = chains.apply(lab, action) else { return false };
+        let setup_fails = index < setup.len() && outcome.status != Status::Success;
+        if outcome.is_void() || setup_fails {
             return false;
         }
-        moved.extend(created.into_iter().zip(twins));
-        last = Some(outcome);
+        last_outcome = Some(outcome);
     }
-    last.is_some_and(|outcome| {
-        outcome.status == Status::Success
-            && (lab.detect)(&lab.runner.executor, &outcome).iter().all(|(_, other)| other.oracle != violation.oracle)
-    })
+
+    let Some(outcome) = last_outcome else { return false };
+    if outcome.status != Status::Success {
+        return false;
+    }
+    let violations = (lab.detect)(&lab.runner.executor, &outcome);
+    violations.iter().all(|(_, other)| other.oracle != violation.oracle)
+}
+
+/// The states of the project's chain and of another one, which run the same actions in lockstep.
+struct ChainPair {
+    own: Snapshot,
+    other: Snapshot,
+    /// The address of each created contract on the other chain. An isolated call raises its sender's nonce, so later
+    /// contracts get other addresses there.
+    other_addresses: BTreeMap<Address, Address>,
+}
+
+impl ChainPair {
+    /// Applies an action to both chains, and returns its outcome on the other one. `None` if it would reach different
+    /// code there.
+    fn apply(&mut self, lab: &mut Lab<'_>, action: Action<'_>) -> Option<Outcome> {
+        let mut redirected = action.transaction().cloned();
+        if let Some(call) = &mut redirected {
+            if !self.reaches_same_code(lab, call) {
+                return None;
+            }
+            self.redirect(&lab.harness.calls, call);
+        }
+        let other_action = redirected.as_ref().map_or(action, Action::Call);
+
+        let (_, created) = act(lab, action, &mut self.own);
+        lab.free_runs += 1;
+        let (outcome, created_on_other) = act(lab, other_action, &mut self.other);
+        self.other_addresses.extend(created.into_iter().zip(created_on_other));
+        Some(outcome)
+    }
+
+    /// Whether the callee, and each contract that a call passes as an argument, has the same code on both chains.
+    fn reaches_same_code(&self, lab: &Lab<'_>, call: &Transaction) -> bool {
+        let table = &lab.harness.calls;
+        let target = callee(table, call);
+        for contract in self.own.contracts() {
+            if contract != target && !call.names(contract, table) {
+                continue;
+            }
+            let own_code = self.own.code(contract);
+            let other_code = self.other.code(self.other_address(contract));
+            if !lab.is_same_code(&own_code, &other_code) {
+                return false;
+            }
+        }
+        true
+    }
+
+    /// Replaces the addresses in a call by those on the other chain.
+    fn redirect(&self, table: &CallTable, call: &mut Transaction) {
+        let target = callee(table, call);
+        map_accounts(table, call, &|account| self.other_address(account));
+        let other_target = self.other_address(target);
+        if other_target != target {
+            call.at = Some(other_target);
+        }
+    }
+
+    fn other_address(&self, account: Address) -> Address {
+        self.other_addresses.get(&account).copied().unwrap_or(account)
+    }
 }
 
 /// Applies an action to a state. Returns its outcome, and the contracts that it creates, in order.
@@ -85,7 +149,8 @@ fn act(lab: &mut Lab<'_>, action: Action<'_>, state: &mut Snapshot) -> (Outcome,
     let (outcome, after) = lab.harness.world.act(executor, &lab.harness.calls, action, state);
     executor.set_detailed(false);
     *state = after;
-    let created =
-        executor.observation().calls.nodes().iter().filter(|node| node.kind == CallKind::Create && node.success);
-    (outcome, created.map(|it| it.target).collect())
+
+    let frames = executor.observation().calls.nodes();
+    let creations = frames.iter().filter(|frame| frame.kind == CallKind::Create && frame.success);
+    (outcome, creations.map(|frame| frame.target).collect())
 }
