@@ -50,6 +50,7 @@ pub(crate) struct Arguments {
 
 /// Writes the regression test of a saved finding, or of each one in a folder.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
+    crate::fuzz::log_if_asked();
     let Some(named) = arguments.file.as_ref().filter(|file| file.exists() || file.extension().is_some() || is_id(file))
     else {
         bail!(
@@ -186,7 +187,7 @@ impl TestWriter {
         match (has_fuzz_test, self.adds_fuzz_test) {
             (true, true) => (self.say)("a fuzz test beside it varies the amount"),
             (true, false) => {
-                (self.say)(&format!("`bellwether test {} --fuzz` adds a fuzz test that varies the amount", finding.id))
+                (self.say)(&format!("`bellwether test {} --fuzz` adds a fuzz test that varies the amount", finding.id));
             }
             (false, _) => {}
         }

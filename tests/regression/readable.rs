@@ -207,3 +207,64 @@ fn the_assertions_of_a_ds_test_whose_failures_forge_ignores_are_not_used() {
     place.check(&findings, &[SOLC], &[], |_| fix(&place, "assert(", "require("));
     assert_has(&place, &findings[0], &[" is Test {", "require(code != 0x01"]);
 }
+
+#[test]
+fn an_annotation_reads_members_and_private_variables_through_getters() {
+    let place = place(
+        "/// #invariant forall (uint256 i in grants) grants[i].claimed <= grants[i].amount;
+        contract A { struct Grant { uint256 amount; uint256 claimed; } Grant[] public grants;
+            function count() external view returns (uint256) { return grants.length; }
+            function grant(uint8 amount) external { grants.push(Grant(amount, 0)); }
+            function claim(uint8 n) external { /**/ grants[0].claimed += n; } }
+        /// #invariant sum(credit) == issued;
+        contract B { mapping(address => uint256) credit; uint256 issued; uint256 locked;
+            function available() external view returns (uint256) { return issued - locked; }
+            function creditOf(address holder) external view returns (uint256) { return credit[holder]; }
+            function total() external view returns (uint256) { return issued; }
+            function issue(uint8 n) external { credit[msg.sender] += n; /*b*/ } }",
+        &[],
+    );
+    let calls = [step("alice", "grant(uint8)", ["1"]), step("alice", "claim(uint8)", ["2"])];
+    let findings = [
+        place.finding("A", deployed([]), calls),
+        place.finding("B", deployed([]), [step("alice", "issue(uint8)", ["1"])]),
+    ];
+    place.check(&findings, &[SOLC], &[], |_| {
+        fix(&place, "/**/", "require(grants[0].claimed + n <= grants[0].amount);");
+        fix(&place, "/*b*/", "issued += n;");
+    });
+    assert_has(&place, &findings[0], &["test_claim_claimedIsAtMostAmount", "(, uint256 claimed) = a.grants("]);
+    assert_has(&place, &findings[1], &["b.creditOf(", "b.total()"]);
+}
+
+#[test]
+fn an_annotation_of_an_internal_function_is_asserted_after_the_call() {
+    let place = place(
+        "contract A { bytes32 constant BANNED = keccak256('BANNED'); uint256 exits;
+            mapping(bytes32 => mapping(address => bool)) public has;
+            function mark(bytes32 role, address account) external { has[role][account] = true; }
+            function exit() external { _exit(msg.sender); }
+            /// #if_succeeds !has[BANNED][account];
+            function _exit(address account) internal { /**/ exits += 1; } }",
+        &[],
+    );
+    let role = alloy_primitives::keccak256("BANNED").to_string();
+    let calls = [step("alice", "mark(bytes32,address)", [&role, &address("alice")]), step("alice", "exit()", [])];
+    let findings = [place.finding("A", deployed([]), calls)];
+    place.check(&findings, &[SOLC], &[], |_| fix(&place, "/**/", "require(!has[BANNED][account]);"));
+    assert_has(&place, &findings[0], &["a.mark(keccak256(\"BANNED\"), ", "a.has(keccak256(\"BANNED\"), "]);
+}
+
+#[test]
+fn numbers_and_waits_are_rounded_as_far_as_the_bug_still_shows() {
+    let place = place(
+        "/// #invariant paid <= 5e20;
+        contract A { uint256 public paid; uint256 immutable start = block.timestamp;
+            function pay(uint256 n) external { require(n < 7e20 && block.timestamp > start + 2 days); /**/ paid = n; } }",
+        &[],
+    );
+    let call = step("alice", "pay(uint256)", ["512345678901234567890"]).after(200_001);
+    let findings = [place.finding("A", deployed([]), [call])];
+    place.check(&findings, &[SOLC], &[], |_| fix(&place, "/**/", "require(n <= 5e20);"));
+    assert_has(&place, &findings[0], &["a.pay(6e20)", " 3 days)"]);
+}

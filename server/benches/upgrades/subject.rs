@@ -64,9 +64,9 @@ impl<'a> Subject<'a> {
         self.fuzz("shipped.json", &[])
     }
 
-    /// Ends at the first finding that the shipped upgrade does not have.
+    /// Runs to the end, since the first new finding may be one that the search of the shipped upgrade has only missed.
     pub(crate) fn fuzz_slip(&self) -> Result<Run> {
-        self.fuzz("slip.json", &["--baseline", "../shipped.json", "--fail-fast", "--findings", "../findings"])
+        self.fuzz("slip.json", &["--baseline", "../shipped.json", "--findings", "../findings"])
     }
 
     /// Returns whether a test was written.

@@ -66,6 +66,19 @@ fn the_old_version_is_source_in_a_file_of_its_own_which_is_never_overwritten() {
 }
 
 #[test]
+fn an_old_version_that_inherits_documentation_is_source_too() {
+    let documented = |members: &str| {
+        let base = "abstract contract Named { function name() external pure virtual returns (uint); }\n";
+        let name = "\n/// @inheritdoc Named\nfunction name() external pure override returns (uint) { return 1; }";
+        base.to_owned() + &contract("Bank", "", &format!("{members}{name}")).replace(" is ", " is Named, ")
+    };
+    let new = BANK.replace("/*in*/", "total += msg.value;").replace("/*out*/", "total -= amount;") + " uint total;";
+    let repository = upgrade(&documented(BANK), &documented(&new));
+    write_test(&repository);
+    assert!(read(&repository, OLD).contains("@inheritdoc NamedOld"), "{}", read(&repository, OLD));
+}
+
+#[test]
 fn an_old_version_for_another_compiler_is_bytecode() {
     let repository = faulty_upgrade();
     let new = read(&repository, "src/A.sol");

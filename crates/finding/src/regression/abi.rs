@@ -3,10 +3,11 @@
 
 use super::{
     model::Item,
-    print::wrap::{grouped, wrapped},
+    print::wrap::wrapped,
+    spelling::{integer, integer_argument},
 };
 use alloy_json_abi::{Event, EventParam};
-use alloy_primitives::{U256, hex};
+use alloy_primitives::hex;
 use bellwether_world::input::{
     Function, FunctionKind, Instance, Parameter, Type, Value,
     encode::encode,
@@ -16,12 +17,6 @@ use std::collections::BTreeMap;
 
 /// The most arguments, fields or array elements in one expression. More can be "stack too deep" without the optimizer.
 const MAX_VALUES: usize = 8;
-
-/// The most digits of a number that is written in groups of three.
-const MAX_GROUPED_DIGITS: usize = 12;
-/// The most characters of a round number, and the greatest distance from one that is written as a sum.
-const MAX_ROUND_LENGTH: usize = 7;
-const MAX_OFFSET: u64 = 100;
 
 const GETTERS: &str = "Getters";
 
@@ -245,76 +240,5 @@ pub(super) fn bare(code: &str) -> String {
             literal.to_owned()
         }
         _ => code.to_owned(),
-    }
-}
-
-/// An exact integer literal: `1500`, `86_400`, `15e17`.
-pub(super) fn integer(digits: &str) -> String {
-    let front = digits.trim_end_matches('0');
-    match digits.len() - front.len() {
-        zeros @ 6.. if !front.is_empty() => format!("{front}e{zeros}"),
-        _ if (5..=MAX_GROUPED_DIGITS).contains(&digits.len()) => grouped(digits),
-        _ => digits.to_owned(),
-    }
-}
-
-/// An exact number as an argument, as people write one near a round value: `1e18 + 1`, `type(uint128).max`, `2 ** 96`.
-pub(super) fn integer_argument(number: U256) -> String {
-    let digits = number.to_string();
-    if digits.len() <= MAX_GROUPED_DIGITS {
-        return integer(&digits);
-    }
-    for offset in (0..=MAX_OFFSET).map(U256::from) {
-        for (round, sign) in [(number.checked_sub(offset), '+'), (number.checked_add(offset), '-')] {
-            match round.and_then(round_number) {
-                Some(round) if offset.is_zero() => return round,
-                Some(round) => return format!("{round} {sign} {offset}"),
-                None => {}
-            }
-        }
-    }
-    integer(&digits)
-}
-
-/// A short spelling of a number that has one.
-fn round_number(number: U256) -> Option<String> {
-    let (bits, decimal) = (number.bit_len(), integer(&number.to_string()));
-    match number.count_ones() {
-        _ if decimal.len() <= MAX_ROUND_LENGTH => Some(decimal),
-        1 => Some(format!("2 ** {}", bits - 1)),
-        ones if ones == bits && bits.is_multiple_of(8) => Some(format!("type(uint{bits}).max")),
-        _ => None,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_argument_near_a_round_value_says_so() {
-        let cases = [
-            (10_000_000_000_000_001_u128, "1e16 + 1"),
-            (999_999_999_999_999_999, "1e18 - 1"),
-            (u64::MAX.into(), "type(uint64).max"),
-            (u128::from(u64::MAX) - 2, "type(uint64).max - 2"),
-            (1 << 96, "2 ** 96"),
-            ((1 << 96) + 1, "2 ** 96 + 1"),
-            (1_000_001, "1_000_001"),
-            (1_234_567_890_123_456_789, "1234567890123456789"),
-        ];
-        for (number, expected) in cases {
-            assert_eq!(integer_argument(U256::from(number)), expected);
-        }
-    }
-
-    proptest::proptest! {
-        #[test]
-        fn integer_literals_are_exact(front in 0..10_000_000_u128, zeros in 0..25_u32) {
-            let number = front * 10_u128.pow(zeros);
-            let literal = super::integer(&number.to_string()).replace('_', "");
-            let (digits, exponent) = literal.split_once('e').unwrap_or((&literal, "0"));
-            proptest::prop_assert_eq!(digits.parse::<u128>().unwrap() * 10_u128.pow(exponent.parse().unwrap()), number);
-        }
     }
 }

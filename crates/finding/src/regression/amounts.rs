@@ -52,12 +52,8 @@ pub(super) fn with_ordinary_amounts(finding: &Finding, replayed: &Replayed<'_>) 
             if !shows(harness, &mut executor, &mut oracles, &candidate, &finding.violation) {
                 continue;
             }
-            let same = appraise(harness, &mut oracles, candidate, finding.violation, finding.level, finding.discovery);
-            let is_same = |other: &Finding| {
-                other.what == finding.what && other.most <= finding.most && other.sequence.len() <= sequence.len()
-            };
-            if let Some(same) = same.ok().filter(is_same) {
-                return Some(Finding { id: finding.id.clone(), ..same });
+            if let Some(same) = as_same_finding(finding, &mut oracles, candidate) {
+                return Some(same);
             }
             judged += 1;
             if judged == MAX_JUDGED {
@@ -66,6 +62,15 @@ pub(super) fn with_ordinary_amounts(finding: &Finding, replayed: &Replayed<'_>) 
         }
     }
     None
+}
+
+/// The finding with another sequence, if that is judged the same.
+pub(super) fn as_same_finding(finding: &Finding, oracles: &mut OracleSet, sequence: Sequence) -> Option<Finding> {
+    let other =
+        appraise(&finding.harness, oracles, sequence, finding.violation, finding.level, finding.discovery).ok()?;
+    let is_same =
+        other.what == finding.what && other.most <= finding.most && other.sequence.len() <= finding.sequence.len();
+    is_same.then(|| Finding { id: finding.id.clone(), ..other })
 }
 
 /// A sequence with some amounts multiplied. With `with_setup`, so are the same numbers in the calls of its setup.

@@ -17,12 +17,13 @@ mod values;
 
 use super::{
     error::RegressionError,
-    model::{Check, ExpectedEnd},
+    model::{Check, ExpectedEnd, Statement},
     replay::Replayed,
     write::Writer,
 };
 use crate::model::Finding;
-use bellwether_oracle::experiment::Law;
+use bellwether_oracle::experiment::{Change, Law};
+pub(super) use condition::is_clock;
 pub(super) use moved::MOVED_MESSAGE;
 pub(super) use pin::of_pins;
 use terms::Terms;
@@ -33,6 +34,14 @@ pub(super) fn of_finding(
     (finding, law): (&Finding, &Law),
     replayed: &Replayed<'_>,
 ) -> Result<Check, RegressionError> {
+    let moved = moved::assertions(writer, &replayed.last.after, &finding.witness.moved);
+    let is_checked_slot =
+        |change: &Change| matches!(change, Change::Store { slot, .. } if moved.returned_slots.contains(slot));
+    // Another variable cannot read this slot once its own is back.
+    if finding.stored.is_some() && law.given.last().is_some_and(is_checked_slot) {
+        let comment = Statement::comment("Each variable must be read from the slot that the previous version wrote.");
+        return Ok(Check { before: vec![comment], after: moved.statements, omits_call: true, ..Check::default() });
+    }
     let mut terms = Terms::new(writer, replayed);
     terms.prepare(finding, law);
     let own = match law.effect() {
@@ -45,6 +54,6 @@ pub(super) fn of_finding(
     {
         check.ending = ExpectedEnd::Succeeds(None);
     }
-    check.after.extend(moved::assertions(writer, &replayed.last.after, &finding.witness.moved));
+    check.after.extend(moved.statements);
     Ok(check)
 }

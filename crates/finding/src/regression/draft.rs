@@ -281,6 +281,7 @@ impl Frame<'_> {
             declarations: abi
                 .declarations()
                 .iter()
+                .filter(|declaration| declaration.keyword != "interface" || uses(&code, &declaration.name))
                 .map(Declaration::item)
                 .chain(library::contracts(&code, &self.solc))
                 .collect(),

@@ -1,8 +1,8 @@
 //! A [`FuzzedAmount`] is the parameter of a fuzz test. The test is written with a marker as its amount, which is then replaced.
 
 use super::{
-    abi::integer_argument,
     model::{Statement, simple},
+    spelling::integer_argument,
 };
 use alloy_primitives::U256;
 use bellwether_syntax::tokens::tokens;

@@ -114,7 +114,7 @@ impl TestFiles {
     }
 
     /// The shrunk test of a finding with ordinary amounts and with its own, then that with an old version as bytecode, then the same in all
-    /// of the fuzzer's world, then one that imports nothing. None has been compiled. If the file has one of them already, that is the only result.
+    /// of the fuzzer's world, then one that imports nothing, then one that checks effects in place of an annotation. None has been compiled. If the file has one of them already, that is the only result.
     ///
     /// # Errors
     ///
@@ -125,12 +125,12 @@ impl TestFiles {
         Ok(drafts.iter().find(|draft| draft.changes.is_empty()).cloned().map_or(drafts, |present| vec![present]))
     }
 
-    /// The five [`drafts`](Self::drafts), as far as they can be written.
+    /// The six [`drafts`](Self::drafts), as far as they can be written.
     fn in_each_style(
         &self,
         finding: &Finding,
         project: &Project,
-    ) -> Result<[Option<GeneratedTest>; 5], RegressionError> {
+    ) -> Result<[Option<GeneratedTest>; 6], RegressionError> {
         let target = self.target(Some(&finding.harness), project);
         let whole = Plan::new(finding)?.or_by_effects(target);
         let shrunk = self.shrunk(&whole, finding, target)?;
@@ -141,13 +141,14 @@ impl TestFiles {
         let target = Target { old_form, ..target };
         let as_bytecode = finding.harness.upgraded_from().and_then(|_| self.shrunk(&whole, finding, target).ok()?);
         if self.adds_fuzz_test {
-            let drafts = [ordinary, shrunk, as_bytecode, None, None];
+            let drafts = [ordinary, shrunk, as_bytecode, None, None, None];
             return if drafts.iter().any(Option::is_some) { Ok(drafts) } else { Err(NO_FUZZ_TEST) };
         }
+        let by_effects = whole.by_effects().and_then(|plan| self.shrunk(&plan, finding, target).ok()?);
         let target = Target { inherits_tests: true, ..target };
         let [typed, plain] = [target, Target { imports_types: false, uses_framework: false, ..target }]
             .map(|target| whole.draft(target).and_then(|it| self.placed(&it)).ok());
-        Ok([ordinary, shrunk, as_bytecode, typed, plain])
+        Ok([ordinary, shrunk, as_bytecode, typed, plain, by_effects])
     }
 
     /// The shrunk test of a plan. `None` if a fuzz test is wanted beside it, and there is none.

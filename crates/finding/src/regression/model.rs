@@ -65,6 +65,8 @@ pub(super) struct Check {
     pub(super) earlier: Vec<(usize, Statement)>,
     pub(super) before: Vec<Statement>,
     pub(super) ending: ExpectedEnd,
+    /// Whether the statements make their own calls, in place of the last one.
+    pub(super) omits_call: bool,
     /// Statements after which the last call is made a second time.
     pub(super) again: Option<Vec<Statement>>,
     pub(super) after: Vec<Statement>,

@@ -162,7 +162,8 @@ fn flattened(request: &Request<'_>, build: &Build, copied: &[SourceId], title: &
     }
     let mut code = bodies.join("\n\n");
     for contract in copied.iter().flat_map(|id| &build.source(*id).ast.declarations.contracts) {
-        code = renamed(&code, &contract.name, &format!("{}{suffix}", contract.name));
+        let new_name = format!("{}{suffix}", contract.name);
+        code = with_inheritdoc_renamed(&renamed(&code, &contract.name, &new_name), &contract.name, &new_name);
     }
     let main = copied.last().map_or("", |id| &build.source(*id).text);
     let license = main.lines().find_map(|line| line.split_once("SPDX-License-Identifier:"));
@@ -170,6 +171,19 @@ fn flattened(request: &Request<'_>, build: &Build, copied: &[SourceId], title: &
     let head = format!("// SPDX-License-Identifier: {license}\n{}", pragmas.join("\n"));
     let parts = [head, format!("//{}", comment_line(title)), imports.join("\n"), code];
     Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join("\n\n") + "\n"
+}
+
+/// solc resolves the contract that `@inheritdoc` names, although that stands in a comment.
+fn with_inheritdoc_renamed(code: &str, from: &str, to: &str) -> String {
+    const TAG: &str = "@inheritdoc";
+    let mut parts = Vec::from_iter(code.split(TAG).map(str::to_owned));
+    for after_tag in parts.iter_mut().skip(1) {
+        let mut words = after_tag.split(|letter: char| letter.is_whitespace() || letter == '*');
+        if words.find(|word| !word.is_empty()) == Some(from) {
+            *after_tag = after_tag.replacen(from, to, 1);
+        }
+    }
+    parts.join(TAG)
 }
 
 fn add_once(lines: &mut Vec<String>, line: String) {

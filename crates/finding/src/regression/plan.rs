@@ -21,13 +21,17 @@ use super::{
     observed::Observed,
     replay::Replayed,
     restate::restated,
+    round_numbers::with_round_numbers,
     script::{Needs, Script, is_hard_coded, transaction},
     shrink::{Freedom, shrink},
     write::{Writer, pranks},
 };
-use crate::model::Finding;
+use crate::{model::Finding, upgrade::probes};
 use alloy_primitives::{Address, U256};
-use bellwether_evm::evm::{SlotAccess, Status};
+use bellwether_evm::{
+    code::Clash,
+    evm::{SlotAccess, Status},
+};
 use bellwether_oracle::{
     experiment::{Change, CheckFailure, Effect, Law, Term},
     oracle::{Cause, Grounds, is_attack, is_stated},
@@ -50,6 +54,7 @@ use wording::{name, rule_line};
 pub(super) const PIN_MESSAGE: &str = "the pinned behaviour changed";
 
 /// A test that is decided, apart from its style.
+#[derive(Clone)]
 pub(super) struct Plan<'a> {
     harness: &'a Harness,
     script: Script,
@@ -161,7 +166,7 @@ impl<'a> Plan<'a> {
         Some(self.laws.first()?.effect()?.0)
     }
 
-    /// The finding with ordinary amounts, if its law compares values. A check that must fail or pass is best tested at its boundary.
+    /// The finding with ordinary, round amounts, if its law compares values. A check that must fail or pass is best tested at its boundary.
     pub(super) fn with_ordinary_amounts(&self) -> Option<Finding> {
         let Purpose::Finding(finding @ Finding { witness, stored: None, .. }) = self.purpose else { return None };
         let is_lost = matches!(witness.proxy_fault, Some(ProxyFault::Lost { .. }));
@@ -170,21 +175,23 @@ impl<'a> Plan<'a> {
         if is_of_layout || witness.fork.is_some() || !compares_values {
             return None;
         }
-        with_ordinary_amounts(finding, &self.replay)
+        let scaled = with_ordinary_amounts(finding, &self.replay);
+        with_round_numbers(scaled.as_ref().unwrap_or(finding)).or(scaled)
     }
 
     /// The same plan, or one that checks the effects of the last call if a test cannot state the broken annotation.
     pub(super) fn or_by_effects(self, target: Target<'_>) -> Self {
-        match self.purpose {
-            Purpose::Finding(finding)
-                if self.effect() == Some(&Effect::BrokenAnnotation) && self.write(target).is_err() =>
-            {
-                let law = Derivation { finding, replayed: &self.replay, first_own: self.script.inherited }
-                    .without_annotation();
-                self.asserting(vec![law])
-            }
-            _ => self,
-        }
+        let is_unstated = self.effect() == Some(&Effect::BrokenAnnotation) && self.write(target).is_err();
+        is_unstated.then(|| self.by_effects()).flatten().unwrap_or(self)
+    }
+
+    /// The plan that checks the effects of the last call in place of the annotation; `None` if this one states none.
+    pub(super) fn by_effects(&self) -> Option<Self> {
+        let (Purpose::Finding(finding), Some(Effect::BrokenAnnotation)) = (self.purpose, self.effect()) else {
+            return None;
+        };
+        let law = Derivation { finding, replayed: &self.replay, first_own: self.script.inherited }.without_annotation();
+        Some(self.clone().asserting(vec![law]))
     }
 
     /// Writes the test without what it does not need.
@@ -194,16 +201,17 @@ impl<'a> Plan<'a> {
 
     /// The same, with the shrunk plan if there is one.
     pub(super) fn shrunk_with_plan(&self, target: Target<'_>) -> Result<(Draft, Option<Self>), RegressionError> {
-        let has_keys = match self.purpose {
-            // The calls that look for moved variables are not rehearsed, so they get the whole world.
-            Purpose::Finding(finding) if !finding.witness.moved.is_empty() => return Ok((self.draft(target)?, None)),
-            Purpose::Finding(finding) => finding.witness.old_slot.as_ref().is_some_and(|old_slot| old_slot.has_keys),
-            Purpose::Pin(_) => false,
+        let old_slot = self.finding().and_then(|finding| finding.witness.old_slot.as_ref());
+        let is_fixed = old_slot.is_some_and(|it| it.has_keys) || self.effects().is_some_and(|it| it.has_hashed_slot());
+        // The slot of a mapping's entry is written as a number, which follows from the key.
+        let has_keys = self.moved().iter().any(|moved| !moved.before.route.is_empty());
+        let mut kept = Needs {
+            deployer: is_fixed,
+            account_addresses: is_fixed || has_keys,
+            contract_addresses: is_fixed,
+            ..Needs::default()
         };
-        let is_fixed = has_keys || self.effects().is_some_and(|it| it.has_hashed_slot());
-        let mut kept =
-            Needs { deployer: is_fixed, account_addresses: is_fixed, contract_addresses: is_fixed, ..Needs::default() };
-        while let Some(plan) = self.shrunk(target.project, &kept) {
+        while let Some(plan) = self.shrunk(target.project, &kept).filter(|plan| plan.checks_same_slots(self)) {
             let (draft, code) = plan.write(target)?;
             // An address that could only be written as a literal must stay what it is, which takes new rehearsals.
             match pinned(self.harness, (&plan.script, &plan.needs), &plan.replay, &code) {
@@ -212,6 +220,24 @@ impl<'a> Plan<'a> {
             }
         }
         Ok((self.draft(target)?, None))
+    }
+
+    fn finding(&self) -> Option<&'a Finding> {
+        match self.purpose {
+            Purpose::Finding(finding) => Some(finding),
+            Purpose::Pin(_) => None,
+        }
+    }
+
+    /// The variables that an upgrade has moved.
+    fn moved(&self) -> &'a [Clash] {
+        self.finding().map_or(&[], |finding| &finding.witness.moved)
+    }
+
+    /// Whether this plan finds a call for each moved variable for which another does. Those calls are not rehearsed.
+    fn checks_same_slots(&self, other: &Self) -> bool {
+        let [own, others] = [self, other].map(|plan| probes(plan.harness, &plan.replay.last.after, plan.moved()));
+        own.iter().zip(&others).all(|(own, other)| own.is_some() || other.is_none())
     }
 
     /// The plan without what its test does not need, but with the addresses of `kept`; `None` if a rehearsal cannot tell.
@@ -232,7 +258,7 @@ impl<'a> Plan<'a> {
                 // block.
                 if witness.fork.is_some()
                     || self.laws.iter().any(compares_blocks)
-                    || operands.any(|(operand, _)| operand.text.starts_with("block."))
+                    || operands.any(|(operand, _)| is_copied_block_field(&operand.text, project))
                 {
                     return None;
                 }
@@ -251,9 +277,11 @@ impl<'a> Plan<'a> {
         let waits = self.script.own().iter().filter_map(transaction).any(|it| it.env.seconds > 0 || it.env.blocks > 0);
         // A pin is run on its mutant, and replaced if it has lost too much.
         let world = !needs_world || matches!(self.purpose, Purpose::Pin(_));
-        // A fix may be in any initializer of a proxy.
-        let steps = !needs_world && harness.proxied().is_none();
-        let freedom = Freedom { world, steps, clock: !(project.compiler.via_ir && waits), kept };
+        // A fix may be in any initializer of a proxy, but that of a layout is in the declarations.
+        let is_of_layout = self.finding().is_some_and(|finding| finding.stored.is_some());
+        let steps = !needs_world && (harness.proxied().is_none() || is_of_layout);
+        let freedom =
+            Freedom { world, steps, dependencies: is_of_layout, clock: !(project.compiler.via_ir && waits), kept };
         let (whole, start) = ((self.script.clone(), self.needs.clone()), self.replay.before(self.script.inherited));
         let (script, needs) = shrink(harness, whole, start, observed, freedom);
         let replay = match script == self.script {
@@ -457,6 +485,11 @@ fn add_readings(term: &Term, calls: &mut BTreeSet<usize>) {
         Term::Sum(terms) => terms.iter().for_each(|term| add_readings(term, calls)),
         _ => {}
     }
+}
+
+/// Whether a test holds the value that this operand has in the finding's block.
+fn is_copied_block_field(operand: &str, project: &Project) -> bool {
+    operand.starts_with("block.") && (project.compiler.via_ir || !check::is_clock(operand))
 }
 
 fn compares_blocks(law: &Law) -> bool {

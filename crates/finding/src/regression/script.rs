@@ -6,7 +6,7 @@ use bellwether_evm::evm::{CHEATCODE_ADDRESS, Snapshot, signatures::SIGNERS};
 use bellwether_source::compile::ContractId;
 use bellwether_world::{
     harness::Harness,
-    input::{InstanceId, Sequence, Setup, SetupStep, Transaction},
+    input::{InstanceId, Parameter, Sequence, Setup, SetupStep, Transaction, Type, Value},
     world::{ACTORS, World, foundry::CheatStep, proxied::PROXY_ADMIN},
 };
 use std::collections::BTreeMap;
@@ -87,12 +87,8 @@ impl Script {
     }
 
     /// The name of the first parameter for which an address is passed.
-    pub(super) fn parameter_for<'a>(&self, harness: &'a Harness, address: Address) -> Option<&'a str> {
-        let calls = &harness.calls;
-        let mut passed = self.own().iter().flat_map(|step| match step {
-            SetupStep::Deploy(it) => it.arguments.iter().zip(&calls.instance(it.instance).interface.constructor.inputs),
-            SetupStep::Call(it) => it.arguments.iter().zip(&calls.function(it.call).inputs),
-        });
+    pub(super) fn parameter_for<'a>(&'a self, harness: &'a Harness, address: Address) -> Option<&'a str> {
+        let mut passed = self.own().iter().flat_map(|step| named_arguments(harness, step));
         let (_, parameter) = passed.find(|(value, it)| value.as_address() == Some(address) && it.name.len() > 2)?;
         Some(&parameter.name)
     }
@@ -136,6 +132,25 @@ pub(super) fn sender(step: &SetupStep) -> Address {
     match step {
         SetupStep::Call(call) => call.sender,
         SetupStep::Deploy(deployment) => deployment.sender,
+    }
+}
+
+/// The arguments of a step with their parameters. A struct stands for its members.
+pub(super) fn named_arguments<'a>(harness: &'a Harness, step: &'a SetupStep) -> Vec<(&'a Value, &'a Parameter)> {
+    fn flattened<'a>(values: &'a [Value], parameters: &'a [Parameter]) -> Vec<(&'a Value, &'a Parameter)> {
+        let mut all = Vec::new();
+        for (value, parameter) in values.iter().zip(parameters) {
+            match (value, &parameter.ty) {
+                (Value::Tuple(members), Type::Tuple { fields, .. }) => all.extend(flattened(members, fields)),
+                _ => all.push((value, parameter)),
+            }
+        }
+        all
+    }
+    let calls = &harness.calls;
+    match step {
+        SetupStep::Deploy(it) => flattened(&it.arguments, &calls.instance(it.instance).interface.constructor.inputs),
+        SetupStep::Call(it) => flattened(&it.arguments, &calls.function(it.call).inputs),
     }
 }
 

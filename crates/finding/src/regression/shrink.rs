@@ -5,7 +5,7 @@ mod rehearsal;
 
 use super::{
     observed::Observed,
-    script::{Needs, Script, mentions, sender, transaction},
+    script::{Needs, Script, is_hard_coded, mentions, sender, transaction},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Snapshot, signatures::Signer};
@@ -29,6 +29,8 @@ pub(super) struct Freedom<'a> {
     pub(super) world: bool,
     /// Steps of the setup. A call that reverts now may need more of them once it gets further.
     pub(super) steps: bool,
+    /// Contracts that other steps name but do not call. An account then stands for each.
+    pub(super) dependencies: bool,
     /// The absolute time and block number.
     pub(super) clock: bool,
     /// The deployer and the addresses that these needs have must stay.
@@ -59,7 +61,7 @@ pub(super) fn shrink(
     shrinker.drop_circumstances(freedom);
     shrinker.rehearsal.gas = 0;
     if freedom.steps {
-        shrinker.drop_steps();
+        shrinker.drop_steps(freedom);
     }
     shrinker.simplify_waits();
     shrinker.lower_balances();
@@ -120,20 +122,20 @@ impl Shrinker<'_> {
     }
 
     /// Removes runs of setup steps, long ones and late ones first.
-    fn drop_steps(&mut self) {
+    fn drop_steps(&mut self, freedom: Freedom<'_>) {
         let mut length = (self.script.first_call() - self.script.inherited).next_power_of_two();
         while length > 0 {
             let mut end = self.script.first_call();
             while end > self.script.inherited && self.has_gas() {
                 let start = end.saturating_sub(length).max(self.script.inherited);
-                self.drop_range(start..end);
+                self.drop_range(start..end, freedom);
                 end = start;
             }
             length /= 2;
         }
     }
 
-    fn drop_range(&mut self, range: std::ops::Range<usize>) {
+    fn drop_range(&mut self, range: std::ops::Range<usize>, freedom: Freedom<'_>) {
         let (harness, Script { steps, inherited, .. }) = (self.harness, &self.script);
         let own = range.start - inherited..range.end - inherited;
         let is_mentioned = |address| {
@@ -142,7 +144,9 @@ impl Shrinker<'_> {
         };
         let is_needed = |step: &SetupStep| match step {
             SetupStep::Deploy(it) => {
-                it.instance == InstanceId::MAIN || is_mentioned(harness.calls.instance(it.instance).address)
+                let may_be_account = freedom.dependencies && !is_hard_coded(harness, it.instance);
+                let address = harness.calls.instance(it.instance).address;
+                it.instance == InstanceId::MAIN || !may_be_account && is_mentioned(address)
             }
             // A reader expects the contract to be initialized, and a fix may rely on that.
             SetupStep::Call(call) => {

@@ -7,7 +7,8 @@ use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Call, CallTarget, Executor, Snapshot, Status};
 use bellwether_oracle::experiment::{Place, Query, Term};
 use bellwether_source::spec::Class;
-use bellwether_world::{harness::Harness, input::InstanceId};
+use bellwether_world::{harness::Harness, input::InstanceId, world::PROXY_SLOTS};
+use std::ops::Range;
 
 /// The most words that are tried as keys. Heuristic.
 const MAX_KEYS: usize = 10;
@@ -51,6 +52,31 @@ pub(super) fn of_only_value(replayed: &Replayed<'_>, account: Address, slot: U25
     }
 }
 
+/// A view that takes these keys, reads no other slot, and returns only these bits of the slot.
+pub(super) fn of_field<'a>(
+    replayed: &Replayed<'a>,
+    (account, slot): (Address, U256),
+    bits: Range<usize>,
+    keys: &[U256],
+) -> Option<&'a Function> {
+    let last = &replayed.last;
+    let harness = last.harness;
+    let instance = harness.calls.at(account).or_else(|| harness.kind_at(&last.after, account))?;
+    // The second value is too large to pass a limit in the getter. A flag has only two.
+    let values = [U256::ONE, if bits.len() == 8 { U256::ZERO } else { U256::MAX >> (257 - bits.len()) }];
+    let words = values.map(|value| value << bits.start);
+    let mut probe = Probe::new(replayed, (account, slot), words);
+    let views = functions_of(harness, instance).filter(|view| may_be_getter(view));
+    views.filter(|view| view.inputs.len() == keys.len() && view.outputs.len() == 1).find(|view| {
+        let call = probe.call_of(view, keys);
+        probe.states.iter().zip(values).all(|(state, value)| {
+            let returned = returned_words(&mut probe.executor, state, &call);
+            let mut reads = probe.executor.observation().reads.iter();
+            returned == [value] && reads.all(|read| read.slot == slot || PROXY_SLOTS.contains(&read.slot))
+        })
+    })
+}
+
 /// A getter that returns a part of the slot in which two words differ. `is_wanted` takes the part's bits.
 pub(super) fn find(
     replayed: &Replayed<'_>,
@@ -61,13 +87,7 @@ pub(super) fn find(
     let last = &replayed.last;
     let harness = last.harness;
     let instance = harness.calls.at(account).or_else(|| harness.kind_at(&last.after, account))?;
-    let mut probe = Probe {
-        executor: harness.executor(),
-        last_call: last.call.clone(),
-        account,
-        words,
-        states: words.map(|word| last.after.with_slot(account, slot, word)),
-    };
+    let mut probe = Probe::new(replayed, (account, slot), words);
     // The simplest getter makes the most readable test.
     let mut views: Vec<&Function> = functions_of(harness, instance).filter(|view| may_be_getter(view)).collect();
     views.sort_by_key(|view| (view.outputs.len(), view.inputs.len()));
@@ -98,6 +118,12 @@ struct Probe {
 }
 
 impl Probe {
+    fn new(replayed: &Replayed<'_>, (account, slot): (Address, U256), words: [U256; 2]) -> Self {
+        let last = &replayed.last;
+        let states = words.map(|word| last.after.with_slot(account, slot, word));
+        Self { executor: last.harness.executor(), last_call: last.call.clone(), account, words, states }
+    }
+
     /// The first output of this call that returns a part of the slot. Only the outputs with a mask count.
     fn try_getter(&mut self, view: &Function, keys: &[U256], masks: &[Option<U256>]) -> Option<SlotGetter> {
         let call = self.call_of(view, keys);

@@ -2,11 +2,12 @@
 //! Structs and arrays become local variables, of which only the parts that are not zero are assigned.
 
 use super::{
-    abi::{integer_argument, is_identifier},
+    abi::is_identifier,
     artifacts::compiles_with,
     library::{PROXY, STUB},
     old_version::OldVersionFile,
     own_proxy::OwnProxy,
+    spelling::{as_hash_of_string, integer_argument, variable_name},
 };
 use alloy_json_abi::{InternalType, JsonAbi, Param, StateMutability};
 use bellwether_source::{
@@ -22,7 +23,6 @@ use bellwether_world::{
         print::{Names, solidity_literal},
     },
 };
-use heck::ToLowerCamelCase;
 use semver::Version;
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -96,7 +96,7 @@ pub(super) struct SourceTypes<'a> {
     /// The compiler of the test.
     solc: Version,
     /// Whether the project's files may be imported.
-    may_import: bool,
+    pub(super) may_import: bool,
     /// The number of variables that hold arguments.
     pub(super) locals: usize,
     pub(super) imports: BTreeMap<String, Provider>,
@@ -146,10 +146,10 @@ impl<'a> SourceTypes<'a> {
 
     /// Reserves a unique name for a local variable.
     pub(super) fn local(&mut self, wanted: &str) -> String {
-        let plain = wanted.to_lower_camel_case();
+        let plain = variable_name(wanted);
         let is_word = plain.starts_with(char::is_alphabetic) && is_identifier(&plain);
         let is_free = is_word && !RESERVED.contains(&&*plain) && KEYWORDS.split_whitespace().all(|it| it != plain);
-        let plain = if is_free { plain } else { format!("the_{plain}").to_lower_camel_case() };
+        let plain = if is_free { plain } else { variable_name(&format!("the_{plain}")) };
         let separator = if plain.ends_with(|it: char| it.is_ascii_digit()) { "_" } else { "" };
         let numbered = (2..).map(|number| format!("{plain}{separator}{number}"));
         let mut names = std::iter::once(plain.clone()).chain(numbered);
@@ -574,6 +574,7 @@ impl<'a> SourceTypes<'a> {
             (Value::Uint(number, _), _) => integer_argument(*number),
             (Value::Int(number, _), _) => number.to_string(),
             (Value::FixedBytes(word, length), _) if word.is_zero() => format!("bytes{length}(0)"),
+            (Value::FixedBytes(word, 32), literal) => as_hash_of_string(&self.harness.build, *word).unwrap_or(literal),
             (_, literal) => literal,
         };
         match (&input.internal_type, value) {

@@ -149,7 +149,7 @@ impl<'a> Writer<'a> {
                 _ if attacker == Some(address) && !is_deployer => "attacker",
                 Some(name) => name,
                 None if is_deployer => "deployer",
-                None => script.parameter_for(self.harness, address).unwrap_or("user"),
+                None => script.parameter_for(self.harness, address).map_or("user", deployments::noun_of),
             });
             let is_free =
                 !self.needs.account_addresses && Signer::at(address).is_none() && address != STRANGERS_CONTRACT;

@@ -169,9 +169,8 @@ impl LayoutComparison<'_> {
         let finding = report::finding(harness, violation, most, claim.what, because, claim.proof, self.discovery);
         let old_slot = finding.stored.is_none().then(|| old_slot::find(harness, &kept, &clashes)).flatten();
         let layouts = table::of_changes([&self.old, &self.new], group, self.since);
-        // The test of the finding itself checks a single variable.
-        let has_own_test = finding.stored.is_some() || old_slot.is_some();
-        let moved = Some(moved::among(&kept)).filter(|moved| moved.len() > 1 || !has_own_test).unwrap_or_default();
+        // The test of an old slot checks a single variable.
+        let moved = Some(moved::among(&kept)).filter(|moved| moved.len() > 1 || old_slot.is_none()).unwrap_or_default();
         Finding { witness: Arc::new(Witness { old_slot, moved, layouts, ..Witness::default() }), ..finding }
     }
 

@@ -11,6 +11,7 @@ use bellwether_evm::{
 use bellwether_world::{
     harness::Harness,
     input::{Function, FunctionKind, Transaction, Type},
+    world::PROXY_SLOTS,
 };
 
 /// The most variables that a test checks at each end of those that moved. An inserted or deleted variable shifts all that follow it,
@@ -29,6 +30,8 @@ pub(crate) struct SlotProbe {
 
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum ProbeResult {
+    /// The call reads only the slot. While that holds `word`, it returns `value` and nothing else.
+    Gets { word: U256, value: U256 },
     /// While the slot holds `word`, the call returns these words.
     Returns { word: U256, output: Vec<U256> },
     /// The call returns something else while the slot holds this word than while it is empty.
@@ -52,18 +55,27 @@ pub(super) fn among(kept: &[Clash]) -> Vec<Clash> {
 /// The probe of each moved part, for a test that makes them in turn from this state.
 pub(crate) fn probes(harness: &Harness, state: &Snapshot, moved: &[Clash]) -> Vec<Option<SlotProbe>> {
     let mut running = Running::at(harness, state.clone());
-    moved.iter().map(|part| probe(&mut running, part)).collect()
+    moved.iter().enumerate().map(|(index, part)| probe(&mut running, part, index)).collect()
 }
 
-fn probe(running: &mut Running<'_>, part: &Clash) -> Option<SlotProbe> {
+fn probe(running: &mut Running<'_>, part: &Clash, index: usize) -> Option<SlotProbe> {
     let (old, new) = (Word::of(&part.before, part.before.mask())?, Word::of(&part.after, part.after.mask())?);
-    let (call, expected) = by_view(running, part, [&old, &new]).or_else(|| by_access(running, [&old, &new]))?;
+    let mut marker = marker(&part.before);
+    // Each number and address gets its own, so that a variable cannot pass with what the test has stored for its neighbour.
+    if marker != U256::ONE && !matches!(part.before.ty, StorageType::Bytes(_)) {
+        marker += U256::from(index);
+    }
+    let (call, expected) = by_view(running, part, marker, [&old, &new]).or_else(|| by_access(running, [&old, &new]))?;
     Some(SlotProbe { call, slot: old.slot, lists: old.lists, expected })
 }
 
 /// A view that returns the variable, or else one whose result depends on it.
-fn by_view(running: &mut Running<'_>, part: &Clash, [old, new]: [&Word; 2]) -> Option<(Transaction, ProbeResult)> {
-    let marker = marker(&part.before);
+fn by_view(
+    running: &mut Running<'_>,
+    part: &Clash,
+    marker: U256,
+    [old, new]: [&Word; 2],
+) -> Option<(Transaction, ProbeResult)> {
     // The rest of the slot is empty, since it may hold addresses that the test does not have.
     let marked = |place: &Word| marker << place.mask.trailing_zeros();
     let mut dependent = None;
@@ -77,13 +89,26 @@ fn by_view(running: &mut Running<'_>, part: &Clash, [old, new]: [&Word; 2]) -> O
             continue;
         }
         if let Some(output) = only(marker, &in_new_place[0]).filter(|_| has_own_order(function, &part.after)) {
-            return Some((call, ProbeResult::Returns { word: marked(old), output }));
+            let word = marked(old);
+            let is_getter = output.len() == 1 && marker != U256::ONE && reads_only(running, &call, new, marked(new));
+            let result = if is_getter {
+                ProbeResult::Gets { word, value: marker }
+            } else {
+                ProbeResult::Returns { word, output }
+            };
+            return Some((call, result));
         }
         if in_old_place[0] == in_old_place[1] {
             dependent.get_or_insert((call, ProbeResult::DependsOn(marked(old))));
         }
     }
     dependent
+}
+
+/// Whether a call reads no other variable while a place holds this word.
+fn reads_only(running: &mut Running<'_>, call: &Transaction, place: &Word, word: U256) -> bool {
+    running.call_with(call, place, word);
+    accessed_slots(&running.executor, running.main()).all(|slot| slot == place.slot || PROXY_SLOTS.contains(&slot))
 }
 
 /// A call that uses the new slot and not the old one. What it changes stays for the later probes.

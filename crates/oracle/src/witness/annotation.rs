@@ -37,10 +37,30 @@ impl BrokenAnnotation {
     /// Whether the call changes the annotated variable in a single write, and afterwards writes nothing that the annotation reads.
     pub fn holds_until_the_end(&self, replay: &Replay<'_>) -> bool {
         let Some(write) = self.write else { return false };
-        let is_read = |it: &&SlotWrite| self.reads.contains(&SlotAccess { address: it.address, slot: it.slot });
         let same_slot = replay.writes.iter().filter(|it| (it.address, it.slot) == (write.address, write.slot));
         let is_change = replay.before.slot(write.address, write.slot) != write.value;
-        is_change && same_slot.count() == 1 && replay.writes.iter().rfind(is_read) == Some(&write)
+        is_change && same_slot.count() == 1 && self.last_write_of_reads(replay) == Some(write)
+    }
+
+    /// Whether it reads storage, and the call leaves that as it was when the annotation failed.
+    pub fn reads_final_state(&self, replay: &Replay<'_>) -> bool {
+        !self.reads.is_empty() && self.last_write_of_reads(replay).is_none_or(|last| Some(last) == self.write)
+    }
+
+    /// Whether a recorded value may be from before the call: that writes nothing which the annotation reads, or a slot had the value.
+    pub fn may_precede_call(&self, operand: &str, replay: &Replay<'_>) -> bool {
+        if self.last_write_of_reads(replay).is_none() {
+            return true;
+        }
+        let Some((_, value)) = self.operands.iter().find(|(it, _)| it.text == operand) else { return false };
+        let mask = U256::MAX >> (256 - 8 * value.byte_len().max(1));
+        let mut words = self.reads.iter().map(|read| replay.before.slot(read.address, read.slot));
+        words.any(|word| (0..32_usize).any(|byte| (word >> (8 * byte)) & mask == *value))
+    }
+
+    fn last_write_of_reads(&self, replay: &Replay<'_>) -> Option<SlotWrite> {
+        let is_read = |it: &&SlotWrite| self.reads.contains(&SlotAccess { address: it.address, slot: it.slot });
+        replay.writes.iter().rfind(is_read).copied()
     }
 
     /// For an annotation on a variable, the regression assertion that the last call does not store the offending value.

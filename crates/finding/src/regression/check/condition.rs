@@ -46,6 +46,11 @@ pub(super) fn negated(condition: &Expression) -> Expression {
     }
 }
 
+/// Whether a test can read this field of the block itself. Via-IR would take it for constant.
+pub(in crate::regression) fn is_clock(operand: &str) -> bool {
+    matches!(operand, "block.timestamp" | "block.number")
+}
+
 /// Whether code reads nothing, and only calculates with numbers.
 pub(super) fn is_constant(code: &str) -> bool {
     let mut names = tokens(code)

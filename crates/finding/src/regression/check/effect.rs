@@ -28,7 +28,7 @@ const RECORD_LOGS: &str = "vm.recordLogs()";
 
 pub(super) fn check(terms: &mut Terms<'_, '_>, finding: &Finding, effect: &Effect, is_wanted: bool) -> Result<Check> {
     let (writer, replayed, witness) = (terms.writer, terms.replayed, &finding.witness);
-    let (last, mut check) = (&replayed.last, Check::default());
+    let mut check = Check::default();
     let mut explained = |comment: &str, name: &str, value: String| {
         let name = writer.local(name);
         check.after.extend([Statement::comment(comment), simple!("bytes32 {name} = {value}")]);
@@ -43,7 +43,7 @@ pub(super) fn check(terms: &mut Terms<'_, '_>, finding: &Finding, effect: &Effec
         Effect::SameResults => return Ok(repeats::check(terms, finding)),
         Effect::BrokenAnnotation => {
             let broken = witness.annotation.as_ref().ok_or(RegressionError::Gone)?;
-            return annotation::check(writer, (finding, broken), last)
+            return annotation::check(writer, (finding, broken), replayed)
                 .map_err(|why| RegressionError::NotVisible { why });
         }
         Effect::Collision => {

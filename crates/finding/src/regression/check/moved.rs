@@ -10,29 +10,72 @@ use crate::{
 };
 use alloy_primitives::U256;
 use bellwether_evm::{code::Clash, evm::Snapshot};
+use bellwether_source::spec::Class;
 
 /// How the message of each assertion ends.
 pub(in crate::regression) const MOVED_MESSAGE: &str = "is not where the previous version stores it";
 
-/// The statements for a test that has reached `state`.
-pub(super) fn assertions(writer: &Writer<'_>, state: &Snapshot, moved: &[Clash]) -> Vec<Statement> {
-    let (mut statements, mut written, mut unchecked) = (Vec::new(), Vec::new(), Vec::new());
+/// The assertions about the moved variables.
+pub(super) struct Assertions {
+    pub(super) statements: Vec<Statement>,
+    /// The slots whose word a call must return.
+    pub(super) returned_slots: Vec<U256>,
+}
+
+/// The assertions for a test that has reached `state`.
+pub(super) fn assertions(writer: &Writer<'_>, state: &Snapshot, moved: &[Clash]) -> Assertions {
+    let mut statements = Vec::new();
+    // These leave their words in storage, so they come last.
+    let mut of_getters = Vec::new();
+    let mut written = Vec::new();
+    let mut unchecked = Vec::new();
     for (part, probe) in moved.iter().zip(probes(writer.harness, state, moved)) {
         let name = format!("`{}`", part.before.name);
-        match probe {
-            Some(probe) if written.contains(&probe) => {}
-            Some(probe) => {
-                statements.extend(of_probe(writer, &probe, format!("{name} {MOVED_MESSAGE}")));
-                written.push(probe);
-            }
-            None => unchecked.push(name),
+        let Some(probe) = probe else {
+            unchecked.push(name);
+            continue;
+        };
+        if written.contains(&probe) {
+            continue;
         }
+        let message = format!("{name} {MOVED_MESSAGE}");
+        match of_getter(writer, &probe) {
+            Some((store, claim)) => of_getters.extend([Statement::Blank, store, Statement::AssertWith(claim, message)]),
+            None => statements.extend(of_probe(writer, &probe, message)),
+        }
+        written.push(probe);
     }
+    statements.extend(of_getters);
     if !unchecked.is_empty() && !written.is_empty() {
         let comment = format!("Also moved, but used by no call that was tried: {}.", unchecked.join(", "));
         statements.push(Statement::Comment(comment));
     }
-    statements
+    written.retain(|probe| matches!(probe.expected, ProbeResult::Gets { .. } | ProbeResult::Returns { .. }));
+    Assertions { statements, returned_slots: written.iter().map(|probe| probe.slot).collect() }
+}
+
+/// A store in the old slot, and the claim that the variable's getter returns it. `None` for any other call.
+fn of_getter(writer: &Writer<'_>, probe: &SlotProbe) -> Option<(Statement, Claim)> {
+    let ProbeResult::Gets { word, value } = probe.expected else { return None };
+    let calls = &writer.harness.calls;
+    let function = calls.function(probe.call.call);
+    let class = Class::of(&function.outputs.first()?.ty.to_string())?;
+    let expected = match class {
+        Class::Unsigned | Class::Signed => value.to_string(),
+        Class::Address => format!("address({value})"),
+        Class::Bytes(32) => bytes32(value),
+        Class::Bool | Class::Bytes(_) => return None,
+    };
+    let calldata = probe.call.calldata(calls);
+    let mut arguments = Vec::new();
+    for (input, word) in function.inputs.iter().zip(calldata.get(4..)?.chunks_exact(32)) {
+        arguments.push(writer.literal(Class::of(&input.ty.to_string())?, U256::from_be_slice(word)));
+    }
+    let main = calls.main().address;
+    let account = writer.address(main);
+    let read = writer.read((Some(main), &account), &function.signature, &arguments, class);
+    let store = simple!("vm.store({account}, {}, {})", bytes32(probe.slot), bytes32(word));
+    Some((store, Claim::Compare(read.code, "==", expected)))
 }
 
 fn of_probe(writer: &Writer<'_>, probe: &SlotProbe, message: String) -> Vec<Statement> {
@@ -40,6 +83,7 @@ fn of_probe(writer: &Writer<'_>, probe: &SlotProbe, message: String) -> Vec<Stat
     let (slot, data) = (bytes32(probe.slot), writer.data(&probe.call));
     let read = |word: U256| format!("_readWith({account}, {slot}, {}, {data})", bytes32(word));
     let claim = match &probe.expected {
+        ProbeResult::Gets { word, value } => Claim::SameBytes(read(*word), format!("abi.encode({value})")),
         ProbeResult::Returns { word, output } => {
             let words = Vec::from_iter(output.iter().map(|word| number(*word)));
             Claim::SameBytes(read(*word), format!("abi.encode({})", words.join(", ")))

@@ -1,10 +1,11 @@
 //! The values that assertions compare: literals, the results of getters, and words of storage.
 
 use crate::regression::{
-    abi::{bare, integer},
+    abi::bare,
     model::{Statement, simple},
     slot_getter::functions_of,
     source_types::source_type,
+    spelling::{as_hash_of_string, integer},
     write::Writer,
 };
 use alloy_json_abi::Function;
@@ -54,6 +55,11 @@ impl Expr {
 
 impl Writer<'_> {
     pub(super) fn literal(&self, class: Class, word: U256) -> Expr {
+        if class == Class::Bytes(32)
+            && let Some(code) = as_hash_of_string(&self.harness.build, word.into())
+        {
+            return Expr { code, class };
+        }
         let code = match class {
             Class::Unsigned if word == U256::MAX => "type(uint256).max".to_owned(),
             Class::Unsigned => format!("uint256({})", integer(&word.to_string())),
@@ -105,14 +111,25 @@ impl Writer<'_> {
 
     /// The value that a query reads. One of several results needs a declaration first.
     pub(super) fn read_query(&self, query: &Query, arguments: &[Expr]) -> (Option<Statement>, Expr) {
+        let has_several_results = self.declaration(query).is_some_and(|function| function.outputs.len() > 1);
+        if !has_several_results || query.output.is_none() {
+            let callee = (Some(query.contract), &*self.address(query.contract));
+            return (None, self.read(callee, &query.signature, arguments, self.result_class(query)));
+        }
+        let name = self.local(&self.noun(&Place::Getter(query.clone())));
+        let (declaration, value) = self.read_output(query, arguments, name);
+        (Some(declaration), value)
+    }
+
+    /// The declaration of a variable for one of a getter's results, and that variable.
+    pub(super) fn read_output(&self, query: &Query, arguments: &[Expr], name: String) -> (Statement, Expr) {
         let (callee, class) = (self.address(query.contract), self.result_class(query));
-        let outputs = self.declaration(query).map(|function| &function.outputs).filter(|outputs| outputs.len() > 1);
-        let Some((outputs, at)) = outputs.zip(query.output) else {
-            return (None, self.read((Some(query.contract), &callee), &query.signature, arguments, class));
-        };
-        let (name, types) = (self.local(&self.noun(&Place::Getter(query.clone()))), parameter_types(&query.signature));
+        let at = query.output.unwrap_or_default();
+        let types = parameter_types(&query.signature);
         let arguments = converted(arguments, types);
-        let typed = self.instance_at(query.contract).filter(|_| source_type(&outputs[at]) == outputs[at].ty);
+        let outputs = self.declaration(query).map_or(&[][..], |function| &function.outputs);
+        let is_elementary = outputs.get(at).is_some_and(|output| source_type(output) == output.ty);
+        let typed = self.instance_at(query.contract).filter(|_| is_elementary);
         let typed = typed.and_then(|id| self.types.borrow_mut().view_call(id, &callee, &query.signature, &arguments));
         let (call, later) = typed.map(|(call, _)| (call, outputs.len() - at - 1)).unwrap_or_else(|| {
             let results = "uint256, ".repeat(at) + &type_name(class);
@@ -120,7 +137,7 @@ impl Writer<'_> {
             (format!("{interface}({callee}).{}({})", query.name(), arguments.join(", ")), 0)
         });
         let variable = format!("{}{} {name}", if at > 0 { " " } else { "" }, type_name(class));
-        (Some(simple!("({}{variable}{}) = {call}", ",".repeat(at), ",".repeat(later))), Expr { code: name, class })
+        (simple!("({}{variable}{}) = {call}", ",".repeat(at), ",".repeat(later)), Expr { code: name, class })
     }
 
     /// The call of a getter that returns a value of this class first. `callee` is an expression for `address`, if that is known.

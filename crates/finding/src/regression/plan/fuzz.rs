@@ -150,7 +150,7 @@ impl Variation<'_> {
     fn endings(&self, amount: U256) -> Option<Vec<bool>> {
         let (harness, mut endings) = (&self.finding.harness, Vec::new());
         harness.run(&mut harness.executor(), &self.with(amount)?, |step| {
-            endings.push(step.outcome.status == Status::Success)
+            endings.push(step.outcome.status == Status::Success);
         });
         Some(endings)
     }

@@ -1,23 +1,30 @@
 //! The name of a finding's test, the rule in its comment, and the message with which it fails.
 
 use super::compares_blocks;
-use crate::{annotation::failed_clause, model::Finding};
+use crate::{annotation::failed_clause, model::Finding, regression::spelling::variable_name};
 use bellwether_oracle::{
     experiment::{Effect, Law},
     oracle::{Cause, TOKENS_TAKEN, is_attack, traits},
     witness::ProxyFault,
 };
-use bellwether_source::spec::{Annotation, Kind};
+use bellwether_source::spec::{Annotation, Expression, Kind};
 use bellwether_world::{harness::Harness, input::Sequence};
 use heck::ToUpperCamelCase;
 
 /// The longest clause that a message repeats, in bytes.
 const MAX_CLAUSE: usize = 80;
+/// The longest rule that fits into a line of a comment.
+const MAX_QUOTE: usize = 99;
+/// The longest name of what a test expects.
+const MAX_EXPECTATION: usize = 48;
 
 /// `test_`, the function of the last call, and what it is expected to do.
 pub(super) fn name(finding: &Finding, (harness, sequence): (&Harness, &Sequence), law: &Law) -> String {
     let function = sequence.last_call().map_or("constructor", |call| &harness.calls.function(call.call).name);
-    let expectation = expectation(finding, law);
+    if !finding.witness.moved.is_empty() {
+        return "test_upgrade_keepsStorageLayout".to_owned();
+    }
+    let expectation = of_annotation(finding).unwrap_or_else(|| expectation(finding, law));
     let function = function
         .strip_prefix("test")
         .or_else(|| function.strip_prefix("exposed"))
@@ -49,25 +56,122 @@ fn expectation(finding: &Finding, law: &Law) -> String {
     observed.map_or_else(|| format!("no{}", oracle.to_upper_camel_case()), str::to_owned)
 }
 
+/// The label of the broken annotation, or its false clause in words.
+fn of_annotation(finding: &Finding) -> Option<String> {
+    let broken = finding.witness.annotation.as_ref()?;
+    let annotation = broken.written(&finding.harness)?;
+    let label = annotation.message.as_deref().filter(|label| label.is_ascii()).map(variable_name);
+    let words = match annotation.kind {
+        Kind::Outcome(..) => Some(if broken.has_reverted { "succeeds" } else { "reverts" }.to_owned()),
+        _ => clause_name(&failed_clause(broken, &finding.harness)?.1),
+    };
+    label.into_iter().chain(words).find(|name| (1..=MAX_EXPECTATION).contains(&name.len()))
+}
+
+/// `claimedIsAtMostAmount` for `grants[user].claimed <= grants[user].amount`.
+fn clause_name(clause: &Expression) -> Option<String> {
+    let words = match (clause, clause.comparison()) {
+        (_, Some((operator, [left, right]))) => comparison_words(operator, left, right)?,
+        (Expression::Unary("!", condition), _) => format!("{} is false", noun(condition)?),
+        _ => format!("{} is true", noun(clause)?),
+    };
+    Some(variable_name(&words))
+}
+
+fn comparison_words(operator: &str, left: &Expression, right: &Expression) -> Option<String> {
+    let is_zero = matches!(right, Expression::Literal(number) if number == "0");
+    let is_own_past = matches!(right, Expression::Old(past) if **past == *left);
+    let relation = match operator {
+        "==" if is_zero => "is zero",
+        ">" if is_zero => "is positive",
+        "!=" if is_zero => "is not zero",
+        "==" if is_own_past => "is unchanged",
+        ">=" if is_own_past => "does not fall",
+        "<=" if is_own_past => "does not rise",
+        "==" => "equals",
+        "!=" => "differs from",
+        "<=" => "is at most",
+        ">=" => "is at least",
+        "<" => "is below",
+        _ => "is above",
+    };
+    let is_complete =
+        is_zero && matches!(operator, "==" | ">" | "!=") || is_own_past && matches!(operator, "==" | ">=" | "<=");
+    Some(match (noun(left), noun(right)) {
+        (Some(left), _) if is_complete => format!("{left} {relation}"),
+        (Some(left), Some(right)) => format!("{left} {relation} {right}"),
+        (left, right) if matches!(operator, "==" | "!=") => format!("keeps {} consistent", left.or(right)?),
+        (left, right) => format!("keeps {} in bounds", left.or(right)?),
+    })
+}
+
+/// The words for a value, with spaces between them; `None` for a calculation or a number.
+fn noun(value: &Expression) -> Option<String> {
+    match value {
+        Expression::Name(name) => Some(name.clone()),
+        Expression::Member(base, member) if member == "length" => Some(format!("{} length", noun(base)?)),
+        Expression::Member(_, member) => Some(member.clone()),
+        Expression::Index(parts) => noun(&parts[0]),
+        Expression::Old(past) => Some(format!("old {}", noun(past)?)),
+        Expression::Call(callee, arguments) => match value.summed() {
+            Some(summed) => Some(format!("sum of {}", noun(summed)?)),
+            None if callee.is_conversion() => noun(arguments.first()?),
+            None => noun(callee),
+        },
+        _ => None,
+    }
+}
+
 /// The line of a test's comment that quotes the broken annotation.
 pub(super) fn rule_line(finding: &Finding) -> Option<String> {
-    Some(format!("The rule: `{}`.", stated_rule(finding)?.kind.condition()?))
+    let whole = stated_rule(finding)?.kind.condition()?.to_string();
+    let (_, clause) = failed_clause(finding.witness.annotation.as_ref()?, &finding.harness)?;
+    // The title gives the line of an annotation that is too long to quote.
+    let mut quotes = [whole, clause.to_string()].into_iter();
+    quotes.find(|quote| quote.len() <= MAX_QUOTE).map(|quote| format!("The rule: `{quote}`."))
 }
 
 /// The false clause of an annotation without a label, or else the finding's title.
 pub(in crate::regression) fn failure_message(finding: &Finding) -> String {
     let broken =
         finding.witness.annotation.as_ref().filter(|_| stated_rule(finding).is_some_and(|it| it.message.is_none()));
-    let clause =
-        broken.and_then(|broken| failed_clause(broken, &finding.harness)).map(|(_, clause)| clause.to_string());
-    match clause.filter(|clause| clause.len() <= MAX_CLAUSE) {
-        Some(clause) => format!("expected {clause}"),
-        None => finding.what.clone(),
-    }
+    let Some((_, clause)) = broken.and_then(|broken| failed_clause(broken, &finding.harness)) else {
+        return finding.what.clone();
+    };
+    let mut forms = [Some(clause.to_string()), abridged(&clause)].into_iter().flatten();
+    forms.find(|form| form.len() <= MAX_CLAUSE).map_or_else(|| finding.what.clone(), |form| format!("expected {form}"))
+}
+
+/// `claimed <= amount` for `grants[user].claimed <= grants[user].amount`.
+fn abridged(clause: &Expression) -> Option<String> {
+    let (operator, [left, right]) = clause.comparison()?;
+    Some(format!("{} {operator} {}", noun(left)?, noun(right)?))
 }
 
 /// The broken annotation, if its condition is what has to be true.
 fn stated_rule(finding: &Finding) -> Option<&Annotation> {
     let annotation = finding.witness.annotation.as_ref()?.written(&finding.harness)?;
     (!matches!(annotation.kind, Kind::Outcome(..))).then_some(annotation)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use bellwether_source::spec::parse_expression;
+
+    #[test]
+    fn a_clause_is_named_in_words() {
+        let cases = [
+            ("grants[user].claimed <= grants[user].amount", Some("claimedIsAtMostAmount")),
+            ("sum(balances) == totalSupply()", Some("sumOfBalancesEqualsTotalSupply")),
+            ("$result > 0", Some("resultIsPositive")),
+            ("nonces[user] >= old(nonces[user])", Some("noncesDoesNotFall")),
+            ("queue.length < 10", Some("keepsQueueLengthInBounds")),
+            ("!paused", Some("pausedIsFalse")),
+            ("a + b == c * 2", None),
+        ];
+        for (clause, name) in cases {
+            assert_eq!(clause_name(&parse_expression(clause).unwrap()).as_deref(), name);
+        }
+    }
 }

@@ -96,7 +96,10 @@ impl Writer<'_> {
         self.inherit(&replayed.before);
         let contracts = self.name_contracts(&replayed.before, |_| true);
         let check = check(self)?;
-        let mut step = self.call(call, replayed, Role::Checked(&check), None);
+        let mut step = match check.omits_call {
+            true => TestStep { prepare: check.before, then: check.after, ..TestStep::default() },
+            false => self.call(call, replayed, Role::Checked(&check), None),
+        };
         for (name, declaration) in contracts.into_iter().rev() {
             let code = [&step.prepare, &step.act, &step.then].map(|it| code_of(it)).join(";");
             if uses(&code, &name) || step.prank.as_ref().is_some_and(|prank| uses(prank, &name)) {

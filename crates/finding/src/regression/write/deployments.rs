@@ -11,7 +11,7 @@ use crate::regression::{
     inheriting,
     model::{Check, Statement, TestStep, code_of, simple, uses},
     replay::ReplayedStep,
-    script::{Script, is_hard_coded},
+    script::{Script, is_hard_coded, named_arguments},
 };
 use alloy_primitives::{Address, U256, hex};
 use bellwether_evm::evm::{Snapshot, TEST_ADDRESS};
@@ -23,6 +23,8 @@ use heck::ToUpperCamelCase;
 
 /// The highest nonce that is tried for an address.
 const MAX_NONCE: u64 = 4_096;
+/// The longest name of a contract that also names its variable.
+const MAX_NAME: usize = 20;
 
 /// The address at which a contract is deployed.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -61,26 +63,27 @@ impl Writer<'_> {
                 return instance.name.clone();
             }
             if deployments.iter().any(|deployment| calls.instance(deployment.instance).origin == Origin::Proxy(id)) {
-                return format!("{}Implementation", instance.contract);
+                let is_of_main = calls.main().origin == Origin::Proxy(id);
+                return if is_of_main {
+                    "implementation".to_owned()
+                } else {
+                    format!("{} implementation", short_name(&instance.contract))
+                };
             }
             let is_nameless = harness.contract_of(id).is_none();
             let mut passed = script.own().iter().flat_map(|step| {
-                let (values, inputs): (&[Value], &[Parameter]) = match step {
-                    SetupStep::Deploy(it) => (&it.arguments, &calls.instance(it.instance).interface.constructor.inputs),
-                    SetupStep::Call(it) => (&it.arguments, &calls.function(it.call).inputs),
-                };
                 // A call's parameter of type `address` is mostly an account, such as `from`.
                 let is_telling = is_nameless || matches!(step, SetupStep::Deploy(_));
-                values.iter().zip(inputs).filter(move |(_, it)| is_telling || it.ty.is_contract())
+                named_arguments(harness, step).into_iter().filter(move |(_, it)| is_telling || it.ty.is_contract())
             });
             let parameter = passed.find(|(value, it)| **value == Value::Address(instance.address) && it.name.len() > 2);
             match parameter {
                 _ if config.is_some_and(|config| config.adds(&instance.name)) => instance.name.clone(),
                 Some((_, it)) if id != InstanceId::MAIN && !matches!(it.name.trim_matches('_'), "to" | "spender") => {
-                    without_address(&it.name).to_owned()
+                    noun_of(&it.name).to_owned()
                 }
                 _ if is_nameless => instance.name.clone(),
-                _ => instance.contract.clone(),
+                _ => short_name(&instance.contract).to_owned(),
             }
         };
         let others = deployments.iter().map(|deployment| deployment.instance).filter(|id| *id != InstanceId::MAIN);
@@ -365,8 +368,24 @@ fn labelled(parameters: &[&str], arguments: &[String]) -> String {
     format!("{{{}}}", pairs.join(", "))
 }
 
-/// A variable has the contract's type, so `_tokenAddress` names it `token`.
-fn without_address(parameter: &str) -> &str {
+/// The name for a contract's variable. A long one would break most lines of the test, so it is cut to its last word.
+fn short_name(contract: &str) -> &str {
+    let stem = contract.strip_suffix("Implementation").filter(|stem| !stem.is_empty()).unwrap_or(contract);
+    let starts_word = |at: &usize| {
+        let mut letters = stem[*at..].chars();
+        letters.next().is_some_and(char::is_uppercase) && letters.next().is_some_and(char::is_lowercase)
+    };
+    let last_word = stem.char_indices().map(|(at, _)| at).rfind(starts_word);
+    match last_word {
+        Some(start) if stem.len() > MAX_NAME => &stem[start..],
+        _ => stem,
+    }
+}
+
+/// What a parameter stands for: `token` for `_tokenAddress` or `newToken`.
+pub(super) fn noun_of(parameter: &str) -> &str {
+    let of_setter = parameter.trim_start_matches('_').strip_prefix("new");
+    let parameter = of_setter.filter(|stem| stem.starts_with(char::is_uppercase)).unwrap_or(parameter);
     let stem = ["Address", "Addr"].iter().find_map(|suffix| parameter.trim_end_matches('_').strip_suffix(suffix));
     stem.filter(|stem| stem.trim_matches('_').len() > 1).unwrap_or(parameter)
 }

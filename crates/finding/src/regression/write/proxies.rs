@@ -2,7 +2,7 @@
 
 use super::{Variable, Writer, deployments::Creation, endings::Form};
 use crate::regression::{
-    library::PROXY,
+    library::{PROXY, STUB},
     model::{Statement, TestStep, simple},
     own_proxy::{BEACON, OwnProxy, PROXY_ADMIN_CONTRACT, ProxyKind, TRANSPARENT_INTERFACE, TRANSPARENT_PROXY},
     replay::ReplayedStep,
@@ -108,7 +108,10 @@ impl Writer<'_> {
     /// The contract to create with `new` for a proxy, and the arguments.
     fn proxy_creation(&mut self, deployment: &Deployment) -> Option<(String, Vec<String>)> {
         let first = self.first_implementation(deployment.instance)?;
-        let implementation = self.name(self.harness.calls.instance(first).address)?;
+        let Some(implementation) = self.name(self.harness.calls.instance(first).address) else {
+            // Shrinking has dropped the implementation, so the test needs only an account with code.
+            return self.types.borrow().may_import.then(|| (STUB.to_owned(), Vec::new()));
+        };
         let data = self.proxy_data.take();
         let Some(mut own) = self.own_proxy().filter(|own| !own.needs_initializer || data.is_some()) else {
             return Some((PROXY.to_owned(), vec![implementation]));
