@@ -146,3 +146,44 @@ fn an_implementation_with_facets_is_paired_with_no_other_contract() {
     assert_eq!(collisions("constructor(address to) { facet = to; }"), 1);
     assert_eq!(collisions("function initialize(address to) external { require(facet == address(0)); facet = to; }"), 0);
 }
+
+/// A proxy whose constructor calls the initializer, and an implementation that only works behind it.
+const ROUTER: &str = "contract RouterProxy {
+        constructor(address logic, bytes memory data) {
+            assembly { sstore(0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc, logic) }
+            if (data.length > 0) { (bool ok,) = logic.delegatecall(data); require(ok); } }
+        fallback(bytes calldata data) external returns (bytes memory) {
+            address logic;
+            assembly { logic := sload(0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc) }
+            (bool ok, bytes memory result) = logic.delegatecall(data); require(ok); return result; } }
+    contract Router is Initializable { address public owner; address immutable self = address(this); Router next;
+        constructor() { _disableInitializers(); }
+        function initialize() external reinitializer(1) { owner = msg.sender; }
+        function ping() external view { require(address(this) != self); }
+        function setNext(Router router) external { require(msg.sender == owner); next = router; }
+        function forward() external view { if (address(next) != address(0)) next.ping(); } }";
+
+#[test]
+fn a_first_reinitializer_that_the_proxys_constructor_calls_is_not_open() {
+    assert_eq!(serious(&project(ROUTER).run_for("fuzz", 8_000)), [""; 0]);
+}
+
+#[test]
+fn an_owner_does_not_pass_an_implementation_in_place_of_its_proxy() {
+    let repository = project(ROUTER);
+    let script = "import '../src/A.sol';
+        contract Deploy { function run() external {
+            new RouterProxy(address(new Router()), abi.encodeCall(Router.initialize, ())); } }";
+    repository.write("script/Deploy.s.sol", script);
+    assert_eq!(serious(&repository.run_for("fuzz --trust", 12_000)), [""; 0]);
+}
+
+#[test]
+fn a_renamed_placeholder_with_a_getter_is_information() {
+    let level = |old: &str, new: &str| {
+        let report = upgrade(&contract("A", "", old), new).run_for("fuzz", 500);
+        report["findings"][0]["severity"].as_str().unwrap().to_owned()
+    };
+    assert_eq!(level("uint public fee;", &contract("A", "", "uint public feeDeprecated;")), "information");
+    assert_eq!(level("uint public fee;", &contract("A", "cap = 5;", "uint public cap;")), "warning");
+}

@@ -15,7 +15,7 @@ use bellwether_oracle::{
 use bellwether_source::names::is_called_initializer;
 use bellwether_world::{
     harness::{Action, Harness},
-    input::{CallId, InstanceId, Origin, Sequence, Setup, SetupStep, Transaction},
+    input::{CallId, InstanceId, Origin, Sequence, Setup, SetupStep, Transaction, Value},
 };
 
 /// The selector of a function; `None` for `receive`, `fallback` and the constructor.
@@ -36,6 +36,24 @@ pub(super) fn bare(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
         None => Vec::new(),
     };
     Some(Suspicion { assumption: Assumption::BareImplementation, controls })
+}
+
+/// Suspects a finding in which a privileged call has passed an implementation in place of its proxy, and the last call then uses it.
+pub(super) fn as_dependency(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
+    let harness = &case.finding.harness;
+    let (last, earlier) = case.transactions().split_last()?;
+    let setup_frames = case.setup().iter().flat_map(|step| &step.nodes);
+    let delegations = Vec::from_iter(setup_frames.filter(|frame| frame.kind == CallKind::Delegate));
+    let is_implementation = |address: &Address| delegations.iter().any(|frame| frame.code == *address);
+    let inner_callees = last.nodes.iter().filter(|frame| frame.depth > 0).map(|frame| frame.target);
+    let implementations = Vec::from_iter(inner_callees.filter(is_implementation));
+
+    let passes_one = |step: &Executed| {
+        implementations.iter().any(|address| step.call.arguments.contains(&Value::Address(*address)))
+            && step.is_restricted(harness)
+    };
+    let passing = Vec::from_iter((0..earlier.len()).filter(|at| passes_one(&earlier[*at])));
+    case.suspect(&passing, Assumption::BareImplementation)
 }
 
 fn calls_implementation(case: &Case, call: &Transaction) -> bool {

@@ -155,12 +155,12 @@ fn is_template(Finding { harness, sequence, .. }: &Finding, id: InstanceId) -> b
         && last.after.words(instance.address).all(|word| word.is_zero())
 }
 
-/// Whether a function is a reinitializer, and the setup has run the initializer that a new proxy starts with.
+/// Whether a function is a reinitializer, and the setup runs another initializer, with which a new proxy starts.
 fn is_left_open_by_new_proxy(Finding { harness, sequence, .. }: &Finding, call: CallId) -> bool {
     let Some(contract) = harness.contract_of(call.target) else { return false };
     let (build, calls) = (&harness.build, &harness.calls);
     let is_first = |(_, other): &(usize, CallId)| {
-        other.target == call.target && is_first_initializer(build, contract, calls.function(*other))
+        other.target == call.target && *other != call && is_first_initializer(build, contract, calls.function(*other))
     };
     harness.upgraded_from().is_none()
         && initializer_modifier(build, contract, calls.function(call)) == Some(InitializerModifier::Reinitializer)

@@ -27,9 +27,10 @@ use std::sync::Arc;
 type Detector = fn(&Case, &mut OracleSet) -> Option<Suspicion>;
 
 /// Those that change the setup come first, since the others keep it.
-const DETECTORS: [Detector; 13] = [
+const DETECTORS: [Detector; 14] = [
     test_steps::impossible,
     implementation::bare,
+    implementation::as_dependency,
     roles::trusted_contract,
     variation::migration_arguments,
     initializer::left_out,

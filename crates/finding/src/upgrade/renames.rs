@@ -37,7 +37,7 @@ fn shared_getter(upgrade: &mut Upgrade<'_>, part: &Clash) -> Option<String> {
     })
 }
 
-/// Whether a variable has no getter, and no function but an initializer uses it.
+/// Whether no function but an initializer uses a variable. A value that an initializer sets for a getter is in use.
 fn is_retired(harness: &Harness, declaration: SourceRange) -> bool {
     let semantics = harness.build.semantics();
     let Some(variable) = semantics.around(declaration).ancestors().find(|node| node.as_variable().is_some()) else {
@@ -50,8 +50,7 @@ fn is_retired(harness: &Harness, declaration: SourceRange) -> bool {
     let is_entry =
         |member: &Tree<'_>| member.as_function().is_some_and(|it| !it.is_constructor()) && member.is_public();
     let view = semantics.view(harness.compiled());
-    let entries = view.members().filter(is_entry).filter(|entry| !initializes(entry));
+    let entries = view.members().filter(is_entry).filter(|entry| variable.is_public() || !initializes(entry));
     variable.as_variable().is_some_and(|it| it.is_state())
-        && !variable.is_public()
         && view.reachable(entries).into_iter().all(|function| !semantics.uses_variable(function, variable))
 }
