@@ -40,8 +40,10 @@ const WALK: usize = 24;
 /// The first calls of a function with the same effects that are all attacked. Of the later ones, one in this many is.
 const ALWAYS_ATTACKED: u32 = 6;
 const LATER_ATTACKS: u32 = 8;
-/// The calls that are tried in order to close a lock before one call.
+/// The calls that are tried in order to close a lock before one call. The first call of a function with some effects gets more,
+/// since it may be the only one.
 const LOCK_ATTEMPTS: usize = 2;
+const FIRST_LOCK_ATTEMPTS: usize = 8;
 /// The days after which most deadlines have passed.
 const LONG_WAIT_DAYS: u64 = 400;
 /// The gas that stands for the work around a step that executes nothing.
@@ -259,6 +261,7 @@ impl Turn<'_> {
         let count = self.progress.counts.entry((transaction.call, effects.clone())).or_default();
         *count += 1;
         let is_early = *count <= ALWAYS_ATTACKED;
+        let lock_attempts = if *count == 1 { FIRST_LOCK_ATTEMPTS } else { LOCK_ATTEMPTS };
         if harness.calls.can_change_state(transaction.call) && !harness.is_test_call(transaction.call) {
             let writes = executed.observed.iter().flat_map(|observed| &observed.writes);
             let may_close_lock = writes.clone().any(|write| Lock::may_close(self.reader.terms, write));
@@ -275,7 +278,7 @@ impl Turn<'_> {
         let access = executed.observed.as_ref().and_then(|observed| observed.access);
         self.show(before, executed, &state);
         if is_attacked {
-            self.repeat_behind_locks(before, transaction, access);
+            self.repeat_behind_locks(before, transaction, access, lock_attempts);
         }
         state
     }
@@ -299,7 +302,13 @@ impl Turn<'_> {
     }
 
     /// Repeats a call without its wait, after a long one, and after calls that may close a lock.
-    fn repeat_behind_locks(&mut self, before: &Arc<State>, call: &Transaction, access: Option<Access>) {
+    fn repeat_behind_locks(
+        &mut self,
+        before: &Arc<State>,
+        call: &Transaction,
+        access: Option<Access>,
+        attempts: usize,
+    ) {
         let at_once = Transaction { env: EnvStep::default(), ..call.clone() };
         if at_once != *call {
             self.step(before, &at_once, access);
@@ -309,10 +318,8 @@ impl Turn<'_> {
         if self.reader.harness.calls.restrict(&mut late) {
             self.step(before, &late, access);
         }
-        for _ in 0..LOCK_ATTEMPTS {
-            if let Some(closing) = self.progress.walker.closing_call()
-                && let Some(locked) = self.step(before, &closing, None)
-            {
+        for closing in self.progress.walker.closing_calls(attempts) {
+            if let Some(locked) = self.step(before, &closing, None) {
                 self.step(&locked, call, access);
             }
         }

@@ -96,10 +96,11 @@ impl Walker {
         calls
     }
 
-    /// A call that may close a lock.
-    pub(crate) fn closing_call(&mut self) -> Option<Transaction> {
-        let switch = *self.switches.iter().choose(&mut self.rng)?;
-        Some(Transaction { env: EnvStep::default(), ..self.example_of(switch)? })
+    /// Calls that may close a lock, of at most so many different functions.
+    pub(crate) fn closing_calls(&mut self, most: usize) -> Vec<Transaction> {
+        let switches = self.switches.iter().copied().sample(&mut self.rng, most);
+        let examples = switches.into_iter().filter_map(|switch| self.example_of(switch));
+        examples.map(|example| Transaction { env: EnvStep::default(), ..example }).collect()
     }
 
     /// `None` if the world does not allow the call that was drawn.
