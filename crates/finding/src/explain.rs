@@ -3,6 +3,7 @@
 use super::{
     compared::{Comparison, side},
     divergence, overflow, overwritten,
+    revert_mismatch::RevertMismatch,
     revision::with_remedy,
     slots::{Slots, number},
     story::{self, ending, format_call},
@@ -181,20 +182,11 @@ fn broken(harness: &Harness, expected: Expected, ended: &Outcome) -> String {
         (Status::Success, Expected::True) => "It returns false.".to_owned(),
         (Status::Success, Expected::Revert) => "It must revert, but succeeds.".to_owned(),
         (Status::Revert, _) if ended.output.is_empty() => "It reverts without a reason.".to_owned(),
-        _ => unexpected_error(harness, ended).unwrap_or_else(|| format!("It ends with {}.", ending(harness, ended))),
+        _ => match RevertMismatch::of(harness, ended) {
+            Some(errors) => format!("It expects {}, but the call ends with {}.", errors.expected, errors.actual),
+            None => format!("It ends with {}.", ending(harness, ended)),
+        },
     }
-}
-
-/// Decodes both errors in the message of a `vm.expectRevert` that met another one.
-fn unexpected_error(harness: &Harness, ended: &Outcome) -> Option<String> {
-    let message = String::from_utf8_lossy(&ended.output);
-    let errors = message.split_once("Error != expected error: ")?.1.trim_end_matches('\0');
-    let decoded = |error: &str| match error.strip_prefix("0x").and_then(|it| alloy_primitives::hex::decode(it).ok()) {
-        Some(data) => ending(harness, &Outcome { output: data.into(), ..ended.clone() }),
-        None => format!("revert {error:?}"),
-    };
-    let (actual, expected) = errors.split_once(" != ")?;
-    Some(format!("It expects {}, but the call ends with {}.", decoded(expected), decoded(actual)))
 }
 
 /// An actor's name, or else the address.

@@ -34,6 +34,7 @@ mod realism;
 mod regression;
 mod replay;
 mod replay_record;
+mod revert_mismatch;
 mod revision;
 mod saved;
 mod shrink;

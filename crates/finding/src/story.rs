@@ -4,6 +4,7 @@
 use super::escape::{code_span, escape_markdown};
 use super::{
     loops::Loop,
+    revert_mismatch::RevertMismatch,
     signatures::decoded_error,
     slots::{Slots, number},
 };
@@ -400,6 +401,9 @@ fn result(harness: &Harness, outcome: &Outcome) -> String {
 
 /// The result of a call for display, with the meaning of a panic code.
 pub fn ending(harness: &Harness, outcome: &Outcome) -> String {
+    if let Some(RevertMismatch { actual, expected }) = RevertMismatch::of(harness, outcome) {
+        return format!("{actual}, but the test expects {expected}");
+    }
     outcome.told_in_words(|_| decoded_error(&harness.build, &outcome.output, &|address| name(harness, address)))
 }
 

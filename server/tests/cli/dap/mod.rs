@@ -287,3 +287,27 @@ contract Lockers {
         assert!(report.contains(part), "no {part}: {report}");
     }
 }
+
+#[test]
+fn the_label_of_a_transaction_decodes_both_errors_of_an_unmet_expect_revert() {
+    const KILN: &str = "pragma solidity ^0.8.20;
+interface Vm { function expectRevert(bytes calldata) external; }
+contract Kiln {
+    error TooHot(uint256 limit);
+    function fire() external pure { revert TooHot(900); }
+}
+contract KilnTest {
+    Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+    function test_limit() public {
+        Kiln kiln = new Kiln();
+        vm.expectRevert(abi.encodeWithSelector(Kiln.TooHot.selector, 950));
+        kiln.fire();
+    }
+}
+";
+    let project = Project::files(&[("foundry.toml", ""), ("test/Kiln.t.sol", KILN)]);
+    let mut adapter = start(&project);
+    adapter.launch(json!({ "test": "KilnTest.test_limit" }));
+    let stack = call_stack(&mut adapter);
+    assert!(stack.contains("test_limit() → revert TooHot(900), but the test expects revert TooHot(950)"), "{stack}");
+}
