@@ -493,7 +493,7 @@ pub(super) fn creation(harness: &Harness, deployment: &Deployment, name: &dyn Fn
     };
     let deployed = harness.deployed_contract(deployment.instance).map(|id| &harness.build.contract(id).name);
     if let Some(old) = harness.upgraded_from().filter(|_| deployment.instance == InstanceId::MAIN) {
-        return format!("new proxy (with the code of {})", old.name);
+        return format!("new proxy of the old {}", old.build.contract(old.contract).name);
     }
     let kind = match instance.origin {
         Origin::Deployed | Origin::Created | Origin::SetUp => String::new(),

@@ -71,6 +71,16 @@ const PUMP_BY_STEP: &str =
     "uint public pumped; uint step; function pump() external { pumped += step; assert(pumped > 0); }";
 
 #[test]
+fn the_first_step_of_an_upgrade_names_the_old_contract() {
+    let repository = upgrade(&contract("A", "", PUMP), &contract("A", "step = 5;", PUMP_BY_STEP));
+    let mut command = crate::support::executable();
+    command.args(["fuzz", "--workers=1", "--seed=1", "--executions=24000"]);
+    let output = command.current_dir(repository.0.root()).output().unwrap();
+    let report = String::from_utf8(output.stdout).unwrap();
+    assert!(report.contains(": new proxy of the old A → ok"), "{report}");
+}
+
+#[test]
 fn a_variable_that_only_the_initializer_sets_is_found_by_calls_after_the_upgrade() {
     let repository = upgrade(&contract("A", "", PUMP), &contract("A", "step = 5;", PUMP_BY_STEP));
     let report = check(
