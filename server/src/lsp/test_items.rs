@@ -107,11 +107,18 @@ fn message(test: &Test, finding: Option<&Finding>, cause: Option<&str>) -> Optio
         lines.push(format!("Likely cause: {function}"));
     }
     // The failure's message ends with the calls. If that is only the test itself, it adds nothing to the outcome.
-    let is_redundant = last_step.is_some() && failure.ends_with(&format!(": {}()", test.verdict.name()));
+    let is_redundant = last_step.is_some() && fails_in_one_plain_call(test);
     if !is_redundant {
         lines.push(failure.clone());
     }
     Some(lines.join("\n"))
+}
+
+/// Whether the failing sequence is only a call of the test itself, without arguments.
+fn fails_in_one_plain_call(test: &Test) -> bool {
+    let Some(finding) = &test.failing else { return false };
+    let [only] = &finding.sequence.transactions[..] else { return false };
+    only.arguments.is_empty() && finding.harness.calls.function(only.call).signature == test.verdict.signature
 }
 
 /// Tracks the test list that the client has. The whole list is sent when it changes, at most once a second.

@@ -71,7 +71,8 @@ fn an_edit_that_breaks_tests_loses_its_check_mark() {
     assert_eq!((&gutter["failing"], &gutter["reached"]), (&json!([2, 3]), &json!([4])), "{gutter}");
     let two = tests(&mut client).into_iter().find(|test| test["name"] == "test_two").unwrap();
     assert_eq!((&two["state"], &two["failure"]["range"]["start"]["line"]), (&json!("failed"), &json!(9)), "{two}");
-    assert!(two["message"].as_str().unwrap().contains("Likely cause: Till.add"), "{two}");
+    // The finding's own message would only repeat the test's name.
+    assert!(two["message"].as_str().unwrap().ends_with("Likely cause: Till.add"), "{two}");
 
     save(&mut client, &TILL.replace("+= amount", "+= missing"));
     client.diagnostics_with(&till, "the error", |shown| shown.iter().any(|it| it["source"] == "solc"));
