@@ -270,14 +270,15 @@ impl Selection<'_> {
     /// Gives a problem to each candidate with an error. If a file fails and none of its tests is at fault, all get one.
     fn reject_uncompilable(&mut self, build: &Build, messages: &BTreeMap<ErrorSite, String>) {
         let project = self.cx.request.project;
+        let test_files: BTreeSet<PathBuf> = self.candidates.iter().map(|candidate| candidate.path.clone()).collect();
         for candidate in self.candidates.iter_mut().filter(|candidate| candidate.problem.is_none()) {
             let own_site = ErrorSite { file: candidate.path.clone(), test: Some(candidate.name.clone()) };
             let file_fails = build.failed.contains(&project.relative(&candidate.path));
             let has_faulty_test = messages.keys().any(|site| site.file == candidate.path && site.test.is_some());
             let message = match messages.get(&own_site) {
-                Some(message) => message.as_str(),
+                Some(message) => message.clone(),
                 None if file_fails && !has_faulty_test => {
-                    messages.values().next().map_or("solc gave no answer", String::as_str)
+                    error_of_file(&candidate.path, messages, &test_files, project)
                 }
                 None => continue,
             };
@@ -353,6 +354,23 @@ struct ErrorSite {
     file: PathBuf,
     /// The name of the candidate that is at fault, if any.
     test: Option<String>,
+}
+
+/// Why a test file fails although none of its tests is at fault: its own error, or else one in a file that it may import.
+fn error_of_file(
+    file: &Path,
+    messages: &BTreeMap<ErrorSite, String>,
+    test_files: &BTreeSet<PathBuf>,
+    project: &Project,
+) -> String {
+    if let Some((_, message)) = messages.iter().find(|(site, _)| site.file == file) {
+        return message.clone();
+    }
+    // A file that fails has no list of imports. Another test file is the least likely one.
+    match messages.iter().min_by_key(|(site, _)| test_files.contains(&site.file)) {
+        Some((site, message)) => format!("{}: {message}", project.relative(&site.file)),
+        None => "solc gave no answer".to_owned(),
+    }
 }
 
 /// The text of a file in the draft so far, or else in the project.
