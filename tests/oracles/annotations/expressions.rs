@@ -117,3 +117,18 @@ fn long_arithmetic_fits_the_stack_and_calldata_can_be_passed_on() {
         }",
     );
 }
+
+#[test]
+fn calldata_can_be_sliced() {
+    check(
+        "contract A {
+            /// #if_succeeds abi.decode(msg.data[4:], (uint256)) == n; => holds
+            function set(uint256 n) external {}
+            /// #if_succeeds bytes4(msg.data[:4]) != msg.sig; => broken
+            function ping() external {}
+            /// #if_succeeds keccak256(data[1:]) == $result; => holds
+            /// #if_succeeds let rest := data[1:data.length] in rest.length == data.length - 1; => holds
+            function hash(bytes calldata data) external returns (bytes32) { return keccak256(data[1:]); }
+        }",
+    );
+}

@@ -224,7 +224,9 @@ impl<'a, 'h> Conformance<'a, 'h> {
             Expression::Unary("!", operand) => Some(truth(!self.holds(operand)?)),
             Expression::Binary(operator, sides) => self.binary(operator, sides),
             Expression::Call(callee, arguments) => self.call(callee, arguments),
-            Expression::Unary(..) | Expression::Let { .. } | Expression::Forall { .. } => None,
+            Expression::Slice { .. } | Expression::Unary(..) | Expression::Let { .. } | Expression::Forall { .. } => {
+                None
+            }
         }
     }
 

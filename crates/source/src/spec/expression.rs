@@ -27,6 +27,12 @@ pub enum Expression {
     Literal(String),
     Member(Box<Self>, String),
     Index(Box<[Self; 2]>),
+    /// `base[start:end]`, of an array in calldata.
+    Slice {
+        base: Box<Self>,
+        start: Option<Box<Self>>,
+        end: Option<Box<Self>>,
+    },
     Call(Box<Self>, Vec<Self>),
     Tuple(Vec<Self>),
     Unary(&'static str, Box<Self>),
@@ -63,6 +69,9 @@ impl Expression {
             Self::Name(_) | Self::Literal(_) => Vec::new(),
             Self::Member(part, _) | Self::Unary(_, part) | Self::Old(part) => vec![part],
             Self::Index(parts) | Self::Binary(_, parts) => parts.iter().collect(),
+            Self::Slice { base, start, end } => {
+                std::iter::once(&**base).chain(start.as_deref()).chain(end.as_deref()).collect()
+            }
             Self::Conditional(parts) => parts.iter().collect(),
             Self::Tuple(parts) => parts.iter().collect(),
             Self::Call(callee, arguments) => std::iter::once(&**callee).chain(arguments).collect(),
@@ -82,6 +91,11 @@ impl Expression {
             Self::Name(text) | Self::Literal(text) => text.clone(),
             Self::Member(_, name) => format!("{}.{name}", at_least(0, UNARY + 1)),
             Self::Index(_) => format!("{}[{}]", at_least(0, UNARY + 1), texts[1]),
+            Self::Slice { start, end, .. } => {
+                let start = if start.is_some() { texts[1].as_str() } else { "" };
+                let end = if end.is_some() { texts[texts.len() - 1].as_str() } else { "" };
+                format!("{}[{start}:{end}]", at_least(0, UNARY + 1))
+            }
             Self::Call(..) => format!("{}({})", at_least(0, UNARY + 1), texts[1..].join(", ")),
             Self::Tuple(_) => format!("({})", texts.join(", ")),
             Self::Unary(operator, _) => format!("{operator}{}", at_least(0, UNARY + 1)),
@@ -175,6 +189,11 @@ impl Expression {
             Self::Literal(_) => self.clone(),
             Self::Member(base, name) => Self::Member(free(base).into(), name.clone()),
             Self::Index(parts) => Self::Index(parts.each_ref().map(free).into()),
+            Self::Slice { base, start, end } => Self::Slice {
+                base: free(base).into(),
+                start: start.as_deref().map(free).map(Box::new),
+                end: end.as_deref().map(free).map(Box::new),
+            },
             Self::Call(callee, arguments) => Self::Call(free(callee).into(), arguments.iter().map(free).collect()),
             Self::Tuple(parts) => Self::Tuple(parts.iter().map(free).collect()),
             Self::Unary(operator, operand) => Self::Unary(operator, free(operand).into()),

@@ -170,15 +170,45 @@ impl<'a> Parser<'a> {
             base = if self.eat(".") {
                 Expression::Member(base.into(), self.name()?)
             } else if self.eat("(") {
-                Expression::Call(base.into(), self.list(Self::expression)?)
+                self.call(base)?
             } else if self.eat("[") {
-                let index = self.expression()?;
-                self.expect("]")?;
-                Expression::Index([base, index].into())
+                self.index_or_slice(base)?
             } else {
                 return Ok(base);
             };
         }
+    }
+
+    /// The rest of a call, after `(`.
+    fn call(&mut self, callee: Expression) -> Result<Expression> {
+        let mut arguments = self.list(Self::expression)?;
+        // The parentheses in `abi.decode(data, (uint256))` are a tuple of one type, and solc requires them.
+        if callee.qualified() == Some((Some("abi"), "decode"))
+            && let [_, types] = &mut arguments[..]
+            && !matches!(types, Expression::Tuple(_))
+        {
+            *types = Expression::Tuple(vec![types.clone()]);
+        }
+        Ok(Expression::Call(callee.into(), arguments))
+    }
+
+    /// The rest of `base[index]` or `base[start:end]`, after `[`.
+    fn index_or_slice(&mut self, base: Expression) -> Result<Expression> {
+        let mut start = None;
+        if !self.eat(":") {
+            let index = self.expression()?;
+            if !self.eat(":") {
+                self.expect("]")?;
+                return Ok(Expression::Index([base, index].into()));
+            }
+            start = Some(Box::new(index));
+        }
+        let mut end = None;
+        if !self.eat("]") {
+            end = Some(Box::new(self.expression()?));
+            self.expect("]")?;
+        }
+        Ok(Expression::Slice { base: base.into(), start, end })
     }
 
     fn primary(&mut self) -> Result<Expression> {
@@ -336,6 +366,8 @@ mod tests {
             ("a && forall (uint i in 1...n) x[i] && b", "a && (forall (uint i in 1...n) x[i] && b)"),
             ("{} exists(id) || exists(A.B k in m) k > 0", "exists(id) || (exists (A.B k in m) k > 0)"),
             ("(sum (uint i in a, a[i] * 2)) == sum(b)", "sum(uint i in a, a[i] * 2) == sum(b)"),
+            ("a[4 :] == a[: n + 1][:][b ? 1 : 2 : 3]", "a[4:] == a[:n + 1][:][b ? 1 : 2:3]"),
+            ("abi.decode(a, (uint)) > (b)", "abi.decode(a, (uint)) > b"),
             ("let a,_ := old(f()) in a>$result", "let a, _ := old(f()) in a > $result"),
         ] {
             assert_eq!(condition(text).unwrap().to_string(), printed);
@@ -362,6 +394,13 @@ mod tests {
                 (operator, [part.clone(), part.clone()]).prop_map(|(it, sides)| Expression::Binary(it, sides.into())),
                 part.clone().prop_map(|it| Expression::Unary("-", it.into())),
                 [part.clone(), part.clone()].prop_map(|it| Expression::Index(it.into())),
+                (part.clone(), prop::option::of(part.clone()), prop::option::of(part.clone())).prop_map(
+                    |(base, start, end)| Expression::Slice {
+                        base: base.into(),
+                        start: start.map(Box::new),
+                        end: end.map(Box::new)
+                    }
+                ),
                 [part.clone(), part.clone(), part.clone()].prop_map(|it| Expression::Conditional(it.into())),
                 (
                     prop::sample::select(&[Quantifier::All, Quantifier::Any, Quantifier::Sum][..]),

@@ -39,6 +39,7 @@ pub(super) enum Type {
 impl Type {
     /// Parses solc's type name. Number literals become 256-bit integers, and string literals become strings.
     pub(super) fn read(name: &str) -> Self {
+        let name = name.strip_suffix(" slice").filter(|array| array.ends_with(" calldata")).unwrap_or(name);
         let locations = [" storage ref", " storage pointer", " storage", " memory", " calldata"];
         let bare = locations.iter().find_map(|location| name.strip_suffix(location)).unwrap_or(name);
         let is_stored = !name.ends_with(" memory") && !name.ends_with(" calldata");
@@ -131,6 +132,7 @@ mod tests {
             ("contract IERC20", "IERC20", Some(Class::Address)),
             ("bytes4", "bytes4", Some(Class::Bytes(4))),
             ("Price", "Price", None),
+            ("bytes calldata slice", "bytes memory", None),
             ("literal_string \"a[1]\"", "string memory", None),
             ("struct A.S calldata[2] calldata[] calldata", "A.S[2][] memory", None),
             (

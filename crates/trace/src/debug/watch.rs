@@ -68,7 +68,9 @@ impl Watch<'_> {
                 self.with(&names[0], self.operand(value)?).operand(body)
             }
             Expression::Forall { quantifier, name, range, body, .. } => self.quantify(*quantifier, name, range, body),
-            Expression::Tuple(_) | Expression::Unary(..) | Expression::Let { .. } => Err(unsupported()),
+            Expression::Slice { .. } | Expression::Tuple(_) | Expression::Unary(..) | Expression::Let { .. } => {
+                Err(unsupported())
+            }
         }
     }
 

@@ -13,8 +13,8 @@ use bellwether_syntax::{
 };
 
 impl<'a> Writer<'a> {
-    /// The variables for these declarations of `owner`, under these names. Calldata is copied to memory unless a callee needs
-    /// it: it takes more stack, and an override may declare the parameter `memory`.
+    /// The variables for these declarations of `owner`, under these names. Calldata is copied to memory unless a callee or a slice
+    /// needs it: it takes more stack, and an override may declare the parameter `memory`.
     pub(super) fn supplied(
         &mut self,
         kind: &Kind,
@@ -22,15 +22,25 @@ impl<'a> Writer<'a> {
         variables: impl Iterator<Item = (&'a str, Tree<'a>)>,
     ) -> Vec<Variable<'a>> {
         let supplied = variables.enumerate().map(|(position, (name, node))| {
-            let is_passed_on = |it: &Expression| matches!(it, Expression::Call(callee, _) if it.mentions(name) && self.takes_calldata(callee));
+            let needs_calldata = |part: &Expression| self.needs_calldata(part, name);
             let mut declared = owner.declared(node);
-            if is_calldata(node) && kind.expressions().iter().any(|expression| expression.any(&is_passed_on)) {
+            if is_calldata(node) && kind.expressions().iter().any(|expression| expression.any(&needs_calldata)) {
                 declared = declared.replace(" memory", " calldata");
             }
             let variable = self.variable(name, declared, Some(Type::read(&node.located_ty())), InOld::Same);
             Variable { position: Some(position), ..variable }
         });
         supplied.collect()
+    }
+
+    /// Whether this expression, apart from its parts, may need the variable `name` in calldata.
+    fn needs_calldata(&self, expression: &Expression, name: &str) -> bool {
+        match expression {
+            Expression::Call(callee, _) => expression.mentions(name) && self.takes_calldata(callee),
+            // Internal functions take calldata since solc 0.6.9.
+            Expression::Slice { base, .. } => base.mentions(name) && self.runtime.is_at_least(6, 9),
+            _ => false,
+        }
     }
 
     /// Whether an internal call of this callee may need an argument in calldata.
