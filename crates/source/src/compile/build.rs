@@ -74,12 +74,27 @@ impl Build {
         self.error(selector).map(|error| error.name.as_str())
     }
 
-    /// The custom error with this selector, of any contract. Contracts inherit most of their errors, so each is hashed once.
+    /// The custom error with this selector, of any contract.
     #[doc(hidden)]
     pub fn error(&self, selector: [u8; 4]) -> Option<&alloy_json_abi::Error> {
+        let positions = self.derived("error positions", || Arc::new(self.error_positions()));
+        let (contract, position) = *positions.get(&selector)?;
+        self.contracts.get(contract)?.abi.errors().nth(position)
+    }
+
+    /// By selector, the index of the first contract with the error, and the error's position in that contract's ABI.
+    fn error_positions(&self) -> BTreeMap<[u8; 4], (usize, usize)> {
+        let mut positions = BTreeMap::new();
+        // Contracts inherit most of their errors, so this saves most of the hashing.
         let mut seen = alloy_primitives::map::HashSet::<_>::default();
-        let mut errors = self.contracts.iter().flat_map(|contract| contract.abi.errors());
-        errors.find(|error| seen.insert(*error) && error.selector() == selector)
+        for (index, contract) in self.contracts.iter().enumerate() {
+            for (position, error) in contract.abi.errors().enumerate() {
+                if seen.insert(error) {
+                    positions.entry(error.selector().0).or_insert((index, position));
+                }
+            }
+        }
+        positions
     }
 
     /// The id of the source at this absolute path.
