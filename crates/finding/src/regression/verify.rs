@@ -153,11 +153,8 @@ fn compile_and_run(
         build.source(contract.source).path == path && contract.is_deployable() && contract.abi.function(name).is_some()
     };
     let Some(test) = build.contract_ids().find(is_test) else { return not_compiled(&build, project) };
-    let is_too_deep = |note: &&String| note.contains("stack too deep") && !project.compiler.via_ir;
-    if harness.build.notes.iter().all(|note| !is_too_deep(&note))
-        && let Some(note) = build.notes.iter().find(is_too_deep)
-    {
-        return Err(VerifyError::Compile(note.clone()));
+    if build.was_stack_too_deep() && !harness.build.was_stack_too_deep() && !project.compiler.via_ir {
+        return Err(VerifyError::Compile(format!("{}: stack too deep as configured", project.relative(path))));
     }
     let linked = linked.iter().filter_map(|id| {
         let (file, name) = harness.build.qualified_name(*id);

@@ -81,6 +81,12 @@ impl Build {
         self.details().map_or(CodeGeneration::Configured, |details| details.fallback)
     }
 
+    /// Whether any file was "stack too deep" with the project's settings, and compiled with the optimizer or via-IR instead.
+    #[doc(hidden)]
+    pub fn was_stack_too_deep(&self) -> bool {
+        self.fallback() > CodeGeneration::Configured
+    }
+
     pub(super) fn file_semantics(&self, source: SourceId) -> Option<&FileSemantics> {
         self.details()?.semantics.get(source.0 as usize).map(Arc::as_ref)
     }
