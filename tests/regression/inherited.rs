@@ -212,3 +212,31 @@ fn a_test_joins_the_contract_of_its_world_and_leaves_the_rest_of_the_file() {
     assert_eq!(std::fs::read_dir(path.parent().unwrap()).unwrap().count(), 1, "no other file is written");
     check_written(&place, &[finding]);
 }
+
+#[test]
+fn a_copied_setup_keeps_an_override_but_not_a_function_that_only_has_the_word() {
+    let worded = "abstract contract Hooked is Base {
+    function setUp() public override { super.setUp(); prepare(); }
+    function prepare() internal virtual {}
+}
+contract Worded is Hooked {
+    function prepare() internal override { safe.ledger().add(1); }
+    function overrideAmount() internal pure returns (uint256) { return 7; }
+    function test_amount() public view { safe.fuzz(overrideAmount()); }
+}
+";
+    let place =
+        Workplace::of_files([FOUNDRY, ("src/Safe.sol", SOURCE), ("test/Safe.t.sol", &[TESTS, worded].concat())]);
+    let safe = place.build.find_contract("", "Safe").unwrap();
+    let harness = Arc::new(Harness::made_in(&place.harness("", "Worded"), safe).unwrap());
+    let mut sequence = Sequence { setup: harness.setup.clone(), transactions: Vec::new() }.to_json(&harness.calls);
+    let keeper = "0x00000000000000000000000000000000beef0001";
+    let call = json!({ "contract": "safe", "function": "fuzz(uint256)", "args": ["2"], "sender": keeper, "value": "0", "delay_seconds": 0, "delay_blocks": 0 });
+    sequence.as_array_mut().unwrap().push(call);
+    place.add(&place.finding_by(&harness, &sequence));
+
+    let text = std::fs::read_to_string(place.project.root.join("test/SafeInWorded.bellwether.t.sol")).unwrap();
+    assert!(text.contains("RegressionTest is Hooked {"), "{text}");
+    assert!(text.contains("function prepare() internal override"), "{text}");
+    assert!(!text.contains("overrideAmount") && !text.contains("test_amount"), "{text}");
+}
