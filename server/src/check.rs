@@ -23,7 +23,6 @@ use subject::Subject;
 
 /// Runs the command.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
-    crate::fuzz::log_if_asked();
     if arguments.hook {
         return Ok(hook::run(arguments));
     }

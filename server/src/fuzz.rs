@@ -48,7 +48,6 @@ const CORPUS_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Runs the command.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
-    log_if_asked();
     arguments.check()?;
     let start = Instant::now();
     let toolchain = Toolchain::waiting(Timeouts::default());
@@ -231,12 +230,5 @@ fn exit_code(report: &Report, fails_strict: bool) -> ExitCode {
         ExitCode::from(1)
     } else {
         ExitCode::SUCCESS
-    }
-}
-
-/// Logs to standard error by the filter in `BELLWETHER_LOG`, with which contributors trace a search.
-pub(crate) fn log_if_asked() {
-    if let Ok(filter) = tracing_subscriber::EnvFilter::try_from_env("BELLWETHER_LOG") {
-        let _ = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr).try_init();
     }
 }

@@ -79,7 +79,11 @@ enum Command {
 
 /// Parses the command line and runs the subcommand.
 pub fn run() -> ExitCode {
-    let result = match Cli::parse().command {
+    let command = Cli::parse().command;
+    if matches!(command, Command::Check(_) | Command::Fuzz(_) | Command::Test(_)) {
+        log_if_asked();
+    }
+    let result = match command {
         Command::Lsp(arguments) => lsp::run(&arguments),
         Command::Dap(arguments) => dap::run(&arguments),
         Command::Check(arguments) => check::run(&arguments),
@@ -100,4 +104,11 @@ pub fn run() -> ExitCode {
         output::error(&error);
         ExitCode::from(2)
     })
+}
+
+/// Logs to standard error by the filter in `BELLWETHER_LOG`, with which contributors trace a search.
+fn log_if_asked() {
+    if let Ok(filter) = tracing_subscriber::EnvFilter::try_from_env("BELLWETHER_LOG") {
+        let _ = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr).try_init();
+    }
 }

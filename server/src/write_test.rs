@@ -50,7 +50,6 @@ pub(crate) struct Arguments {
 
 /// Writes the regression test of a saved finding, or of each one in a folder.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
-    crate::fuzz::log_if_asked();
     let Some(named) = arguments.file.as_ref().filter(|file| file.exists() || file.extension().is_some() || is_id(file))
     else {
         bail!(

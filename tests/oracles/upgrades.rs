@@ -132,7 +132,7 @@ fn an_unproved_change_is_a_warning() {
 fn a_rename_is_a_warning_that_suggests_the_annotation() {
     check(
         "    address public owner;",
-        "    address public admin;",
+        "    address public admin; function leave() external { admin = address(0); }",
         expect![[r#"
             warning 6: `admin` now reads what `owner` wrote: admin()
               Run on what the first build of this session stored, `admin()` returns 659918 while `owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. If the new name is intended, add this above it: `/// @custom:oz-renamed-from owner`.
@@ -399,7 +399,7 @@ fn a_change_without_a_proof_lists_no_calls_and_is_tested_where_the_setup_stores_
     let found = upgraded.to(&vault(&format!("uint256 private fee; {members}")));
     assert_eq!(found[0].summary().to_text(), "");
     let test = regression_test(&found[0], &upgraded.sandbox.project(), None).unwrap();
-    assert_eq!(test.name, "test_initialize_keepsLayout");
+    assert_eq!(test.name, "test_upgrade_keepsStorageLayout");
 }
 
 #[test]

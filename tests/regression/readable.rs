@@ -268,3 +268,20 @@ fn numbers_and_waits_are_rounded_as_far_as_the_bug_still_shows() {
     place.check(&findings, &[SOLC], &[], |_| fix(&place, "/**/", "require(n <= 5e20);"));
     assert_has(&place, &findings[0], &["a.pay(6e20)", " 3 days)"]);
 }
+
+#[test]
+fn a_contract_among_several_results_of_a_factory_is_not_found_by_its_address() {
+    let place = place(
+        "contract Keeper {}
+        contract A { address immutable factory = msg.sender; uint256 taken;
+            constructor() { require(msg.sender.code.length > 0); }
+            function take(uint8 n) external { taken += n; assert(taken < 200); } }
+        contract Factory {
+            function open() external returns (address keeper, uint256 id, address a) {
+                return (address(new Keeper()), 1, address(new A{salt: 0}())); } }",
+        &[],
+    );
+    let findings = [place.first_found("A", |it| it.violation.oracle == "assertion").unwrap()];
+    place.check(&findings, &[SOLC], &[], |_| fix(&place, "assert(", "require("));
+    assert_has(&place, &findings[0], &["(address keeperAddress,, address aAddress) = factory.open()"]);
+}

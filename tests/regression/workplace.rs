@@ -188,6 +188,9 @@ impl Workplace {
         let contract = head.rsplit_once("\ncontract ").unwrap().1.split(' ').next().unwrap();
         let message = match body.split("\n    }\n").next().unwrap() {
             body if body.contains(&finding.what) => finding.what.clone(),
+            body if body.contains("\"expected ") => {
+                format!("expected {}", body.split("\"expected ").nth(1).unwrap().split('"').next().unwrap())
+            }
             body if body.contains("expectRevert") => "next call did not revert as expected".to_owned(),
             _ => forge_reason(finding),
         };

@@ -182,7 +182,7 @@ fn broken(harness: &Harness, expected: Expected, ended: &Outcome) -> String {
         (Status::Success, Expected::True) => "It returns false.".to_owned(),
         (Status::Success, Expected::Revert) => "It must revert, but succeeds.".to_owned(),
         (Status::Revert, _) if ended.output.is_empty() => "It reverts without a reason.".to_owned(),
-        _ => match RevertMismatch::of(harness, ended) {
+        _ => match RevertMismatch::of(&harness.build, ended, &|address| story::name(harness, address)) {
             Some(errors) => format!("It expects {}, but the call ends with {}.", errors.expected, errors.actual),
             None => format!("It ends with {}.", ending(harness, ended)),
         },

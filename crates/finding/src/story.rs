@@ -401,10 +401,11 @@ fn result(harness: &Harness, outcome: &Outcome) -> String {
 
 /// The result of a call for display, with the meaning of a panic code.
 pub fn ending(harness: &Harness, outcome: &Outcome) -> String {
-    if let Some(RevertMismatch { actual, expected }) = RevertMismatch::of(harness, outcome) {
+    let names = |address| name(harness, address);
+    if let Some(RevertMismatch { actual, expected }) = RevertMismatch::of(&harness.build, outcome, &names) {
         return format!("{actual}, but the test expects {expected}");
     }
-    outcome.told_in_words(|_| decoded_error(&harness.build, &outcome.output, &|address| name(harness, address)))
+    outcome.told_in_words(|_| decoded_error(&harness.build, &outcome.output, &names))
 }
 
 /// The result of a step for display. A boolean property fails by returning false.

@@ -140,7 +140,9 @@ fn an_implementation_with_facets_is_paired_with_no_other_contract() {
     let other = "contract Counter is Initializable { uint public count;
         function initialize() external initializer {} function add() external { count += 1; } }";
     let collisions = |members: &str| {
-        let report = project(&(forwarder(members) + other)).run_for("fuzz", 500);
+        let repository = project(other);
+        repository.write("src/Router.sol", &forwarder(members));
+        let report = repository.run_for("fuzz", 500);
         serious(&report).iter().filter(|message| message.contains("shares storage")).count()
     };
     assert_eq!(collisions("constructor(address to) { facet = to; }"), 1);

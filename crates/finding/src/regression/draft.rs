@@ -8,10 +8,9 @@ use super::{
     framework::{CHEATCODES, Framework},
     heir::{Heir, has_tests},
     inheriting, library,
-    model::{Item, Statement, code_of, uses},
+    model::{Item, Statement, UPGRADE_HELPER, code_of, uses},
     old_version::{OldForm, OldVersionFile, Request},
     own_proxy::{OwnProxy, ProxyKind},
-    plan::UPGRADE_HELPER,
     print::{
         Printer,
         wrap::{self, comment_line, path_string},

@@ -6,6 +6,9 @@ use bellwether_syntax::{
     tokens::{Token, tokens},
 };
 
+/// How the names of tests ended up to 95989edc, for the findings whose tests are now written in another way.
+const FORMER_NAMES: [&str; 2] = ["_keepsAnnotation", "_keepsLayout"];
+
 /// A test file that exists.
 #[derive(Debug)]
 pub(super) struct Existing<'a> {
@@ -63,10 +66,18 @@ impl<'a> Existing<'a> {
         Some(&tests.find(|test| test.function.is_some_and(is_twin))?.name)
     }
 
-    /// The name of the test that a release up to 5e34eea8 wrote for a finding. Those tests have another body, but start with its id.
-    pub(super) fn earlier_test(&self, finding: &str) -> Option<&'a str> {
-        let comment = self.text.find(&format!("// Finding {finding}:"))?;
-        let after = &self.tokens[self.tokens.partition_point(|token| token.start < comment)..];
+    /// The name of the test that an earlier release wrote for a finding. Such a test has another body than the `wanted` one. Up to
+    /// 5e34eea8 its comment differs too, and later its name.
+    pub(super) fn earlier_test(&self, finding: &str, wanted: &str) -> Option<&'a str> {
+        let has_former_name = |name: &&str| *name != wanted && FORMER_NAMES.iter().any(|former| name.ends_with(former));
+        let of_later_release = self.test_after(&format!("Bellwether finding {finding}:")).filter(has_former_name);
+        self.test_after(&format!("// Finding {finding}:")).or(of_later_release)
+    }
+
+    /// The name of the function that follows a comment.
+    fn test_after(&self, comment: &str) -> Option<&'a str> {
+        let start = self.text.find(comment)?;
+        let after = &self.tokens[self.tokens.partition_point(|token| token.start < start)..];
         if let [keyword, name, ..] = after { (keyword.text == "function").then_some(name.text) } else { None }
     }
 

@@ -419,3 +419,8 @@ fn right_word(grounds: &Grounds, at: (Address, U256)) -> Option<U256> {
         _ => None,
     }
 }
+
+/// Whether a law repeats the last call in another block.
+pub(super) fn compares_blocks(law: &Law) -> bool {
+    matches!(law.bound, Term::Again(Change::Block(_)))
+}

@@ -3,6 +3,9 @@
 
 use bellwether_syntax::tokens::tokens;
 
+/// The function of a test that makes an upgrade.
+pub(super) const UPGRADE_HELPER: &str = "_upgrade";
+
 /// A statement of a test.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Statement {

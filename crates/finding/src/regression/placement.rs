@@ -73,7 +73,8 @@ pub(super) fn file(draft: &Draft) -> String {
 /// The problem, as a verb phrase about the file.
 pub(super) fn place(text: &str, draft: &Draft, is_one_insertion: bool) -> Result<Placed, String> {
     let existing = Existing::read(text)?;
-    if let Some(name) = draft.finding.as_ref().and_then(|id| existing.earlier_test(id)) {
+    let wanted = draft.test.as_ref().map_or("", |test| &test.name);
+    if let Some(name) = draft.finding.as_ref().and_then(|id| existing.earlier_test(id, wanted)) {
         return Ok(Placed { name: name.to_owned(), insertions: Vec::new() });
     }
     let mut placed = insert(&existing, text, draft.clone(), true)?;

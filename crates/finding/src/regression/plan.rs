@@ -4,7 +4,6 @@ mod fuzz;
 mod upgrade;
 mod wording;
 
-pub(super) use upgrade::UPGRADE_HELPER;
 pub(super) use wording::failure_message;
 
 use super::{
@@ -16,7 +15,7 @@ use super::{
     error::RegressionError,
     fuzzed_amount::FuzzedAmount,
     inheriting,
-    law::Derivation,
+    law::{Derivation, compares_blocks},
     model::{Check, Statement, TestStep, code_of, simple, uses},
     observed::Observed,
     replay::Replayed,
@@ -33,7 +32,7 @@ use bellwether_evm::{
     evm::{SlotAccess, Status},
 };
 use bellwether_oracle::{
-    experiment::{Change, CheckFailure, Effect, Law, Term},
+    experiment::{CheckFailure, Effect, Law, Term},
     oracle::{Cause, Grounds, is_attack, is_stated},
     witness::ProxyFault,
 };
@@ -211,11 +210,18 @@ impl<'a> Plan<'a> {
             contract_addresses: is_fixed,
             ..Needs::default()
         };
-        while let Some(plan) = self.shrunk(target.project, &kept).filter(|plan| plan.checks_same_slots(self)) {
+        while let Some(plan) = self.shrunk(target.project, &kept) {
+            if !plan.checks_same_slots(self) {
+                // A getter may need the time. Otherwise it needs a step that was dropped.
+                if std::mem::replace(&mut kept.start_time, true) {
+                    break;
+                }
+                continue;
+            }
             let (draft, code) = plan.write(target)?;
             // An address that could only be written as a literal must stay what it is, which takes new rehearsals.
             match pinned(self.harness, (&plan.script, &plan.needs), &plan.replay, &code) {
-                Some(needs) => kept = needs,
+                Some(needs) => kept = Needs { start_time: kept.start_time, ..needs },
                 None => return Ok((draft, Some(plan))),
             }
         }
@@ -280,8 +286,13 @@ impl<'a> Plan<'a> {
         // A fix may be in any initializer of a proxy, but that of a layout is in the declarations.
         let is_of_layout = self.finding().is_some_and(|finding| finding.stored.is_some());
         let steps = !needs_world && (harness.proxied().is_none() || is_of_layout);
-        let freedom =
-            Freedom { world, steps, dependencies: is_of_layout, clock: !(project.compiler.via_ir && waits), kept };
+        let freedom = Freedom {
+            world,
+            steps,
+            dependencies: is_of_layout,
+            clock: !(kept.start_time || project.compiler.via_ir && waits),
+            kept,
+        };
         let (whole, start) = ((self.script.clone(), self.needs.clone()), self.replay.before(self.script.inherited));
         let (script, needs) = shrink(harness, whole, start, observed, freedom);
         let replay = match script == self.script {
@@ -490,10 +501,6 @@ fn add_readings(term: &Term, calls: &mut BTreeSet<usize>) {
 /// Whether a test holds the value that this operand has in the finding's block.
 fn is_copied_block_field(operand: &str, project: &Project) -> bool {
     operand.starts_with("block.") && (project.compiler.via_ir || !check::is_clock(operand))
-}
-
-fn compares_blocks(law: &Law) -> bool {
-    matches!(law.bound, Term::Again(Change::Block(_)))
 }
 
 fn is_exploit(finding: &Finding) -> bool {

@@ -49,15 +49,32 @@ pub(super) struct ReplayedStep {
     /// Whether unchecked arithmetic wraps around in it.
     pub(super) wraps: bool,
     pub(super) signatures: Vec<Signature>,
-    pub(super) created: Option<CreatedContract>,
+    /// The new contracts that it returns.
+    pub(super) created: Vec<CreatedContract>,
 }
 
 /// A contract that a call created and returned.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct CreatedContract {
     pub(super) address: Address,
+    /// The index of its word in the return data.
+    pub(super) output: usize,
     /// The instance that represents created contracts with this code.
     pub(super) kind: Option<InstanceId>,
+}
+
+impl CreatedContract {
+    fn all_in(harness: &Harness, output: &[u8], [before, after]: [&Snapshot; 2]) -> Vec<Self> {
+        let mut contracts = Vec::<Self>::new();
+        for (output, word) in output.chunks_exact(32).enumerate() {
+            let address = Address::from_slice(&word[12..]);
+            let is_new = after.created().any(|new| new == address) && !before.has_code(address);
+            if is_new && contracts.iter().all(|known| known.address != address) {
+                contracts.push(Self { address, output, kind: harness.kind_at(after, address) });
+            }
+        }
+        contracts
+    }
 }
 
 impl<'a> Replayed<'a> {
@@ -90,11 +107,8 @@ impl<'a> Replayed<'a> {
             if step.left < recorded {
                 own_slots.extend(used_by_own_code(&observation.calls));
             }
-            let returned = step.outcome.output.first_chunk::<32>().map(|word| Address::from_word((*word).into()));
-            let is_new = |at: &Address| step.after.created().any(|new| new == *at) && !step.before.has_code(*at);
-            let returned = returned.filter(|at| step.action.transaction().is_some() && is_new(at));
-            let created =
-                returned.map(|address| CreatedContract { address, kind: harness.kind_at(step.after, address) });
+            let output = if step.action.transaction().is_some() { &step.outcome.output[..] } else { &[] };
+            let created = CreatedContract::all_in(harness, output, [step.before, step.after]);
             steps.push(ReplayedStep {
                 before: step.before.clone(),
                 after: step.after.clone(),

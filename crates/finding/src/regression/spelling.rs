@@ -10,6 +10,8 @@ const MAX_GROUPED_DIGITS: usize = 12;
 /// The most characters of a round number, and the greatest distance from one that is written as a sum.
 const MAX_ROUND_LENGTH: usize = 7;
 const MAX_OFFSET: u64 = 100;
+/// The longest name of a contract that also names its variable.
+const MAX_NAME: usize = 20;
 
 /// An exact integer literal: `1500`, `86_400`, `15e17`.
 pub(super) fn integer(digits: &str) -> String {
@@ -84,6 +86,28 @@ fn with_lowercase_start(word: &str) -> String {
     word[..end].to_lowercase() + &word[end..]
 }
 
+/// The name for a contract's variable. A long one would break most lines of the test, so it is cut to its last word.
+pub(super) fn short_name(contract: &str) -> &str {
+    let stem = contract.strip_suffix("Implementation").filter(|stem| !stem.is_empty()).unwrap_or(contract);
+    let starts_word = |at: &usize| {
+        let mut letters = stem[*at..].chars();
+        letters.next().is_some_and(char::is_uppercase) && letters.next().is_some_and(char::is_lowercase)
+    };
+    let last_word = stem.char_indices().map(|(at, _)| at).rfind(starts_word);
+    match last_word {
+        Some(start) if stem.len() > MAX_NAME => &stem[start..],
+        _ => stem,
+    }
+}
+
+/// What a parameter stands for: `token` for `_tokenAddress` or `newToken`.
+pub(super) fn noun_of(parameter: &str) -> &str {
+    let of_setter = parameter.trim_start_matches('_').strip_prefix("new");
+    let parameter = of_setter.filter(|stem| stem.starts_with(char::is_uppercase)).unwrap_or(parameter);
+    let stem = ["Address", "Addr"].iter().find_map(|suffix| parameter.trim_end_matches('_').strip_suffix(suffix));
+    stem.filter(|stem| stem.trim_matches('_').len() > 1).unwrap_or(parameter)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -111,6 +135,13 @@ mod tests {
         let names = ["StakedUSDeV2", "_xETH", "USDCVault", "ERC20Mock", "WETH9", "MAX_SUPPLY_before", "total_after"];
         let expected = ["stakedUSDeV2", "xETH", "usdcVault", "erc20Mock", "weth9", "maxSupplyBefore", "totalAfter"];
         assert_eq!(names.map(variable_name), expected);
+    }
+
+    #[test]
+    fn a_variable_is_named_after_what_it_holds() {
+        assert_eq!(["_tokenAddress", "newOracle", "newton"].map(noun_of), ["_token", "Oracle", "newton"]);
+        let contracts = ["VaultImplementation", "DefaultEmissionManager", "Implementation"];
+        assert_eq!(contracts.map(short_name), ["Vault", "Manager", "Implementation"]);
     }
 
     proptest::proptest! {

@@ -2,6 +2,7 @@
 
 mod calls;
 mod cheats;
+mod created;
 mod deployments;
 mod endings;
 mod host;
@@ -18,6 +19,7 @@ use super::{
     print::wrap::grouped,
     script::{Needs, Script},
     source_types::SourceTypes,
+    spelling::noun_of,
 };
 use alloy_primitives::Address;
 use bellwether_evm::evm::signatures::Signer;
@@ -149,7 +151,7 @@ impl<'a> Writer<'a> {
                 _ if attacker == Some(address) && !is_deployer => "attacker",
                 Some(name) => name,
                 None if is_deployer => "deployer",
-                None => script.parameter_for(self.harness, address).map_or("user", deployments::noun_of),
+                None => script.parameter_for(self.harness, address).map_or("user", noun_of),
             });
             let is_free =
                 !self.needs.account_addresses && Signer::at(address).is_none() && address != STRANGERS_CONTRACT;
@@ -181,6 +183,12 @@ impl<'a> Writer<'a> {
     pub(super) fn name(&self, address: Address) -> Option<String> {
         let name = self.inherited.get(&address).or_else(|| self.named.get(&address));
         name.cloned().or_else(|| address.is_zero().then(|| "address(0)".to_owned()))
+    }
+
+    /// The address that an expression of [`name`](Self::name) stands for.
+    pub(super) fn address_named(&self, expression: &str) -> Option<Address> {
+        let mut names = self.inherited.iter().chain(&self.named);
+        names.find(|(_, name)| *name == expression).map(|(address, _)| *address)
     }
 
     /// The instance at an address, or the one that stands for the created contract there.

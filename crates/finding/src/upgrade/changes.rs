@@ -138,6 +138,7 @@ impl LayoutComparison<'_> {
     fn finding(&self, group: &[LayoutChange], mut upgrade: Option<&mut Upgrade<'_>>) -> Finding {
         if let [change] = group
             && let Some((what, because)) = harmless::describe([&self.old, &self.new], change)
+            && !upgrade.as_mut().is_some_and(|upgrade| self.is_read_elsewhere(change, upgrade))
         {
             let violation = layout_change(self.place(change, &[]).unwrap_or_else(|| self.contract_name()));
             return report::finding(
@@ -172,6 +173,11 @@ impl LayoutComparison<'_> {
         // The test of an old slot checks a single variable.
         let moved = Some(moved::among(&kept)).filter(|moved| moved.len() > 1 || old_slot.is_none()).unwrap_or_default();
         Finding { witness: Arc::new(Witness { old_slot, moved, layouts, ..Witness::default() }), ..finding }
+    }
+
+    /// Whether a deleted variable has in truth been moved.
+    fn is_read_elsewhere(&self, change: &LayoutChange, upgrade: &mut Upgrade<'_>) -> bool {
+        self.old.deleted(change).iter().any(|leaf| upgrade.reads_elsewhere(leaf))
     }
 
     fn contract_name(&self) -> SourceRange {

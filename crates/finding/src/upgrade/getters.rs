@@ -11,6 +11,7 @@ use bellwether_world::{
     input::{Function, FunctionKind, Transaction},
     world::{InitializerModifier, PROXY_SLOTS, initializer_modifier},
 };
+use std::collections::BTreeSet;
 
 /// A getter that finds nothing after the upgrade, because it reads another slot than before.
 pub(super) struct Loss {
@@ -63,6 +64,27 @@ impl Upgrade<'_> {
             return Some(Loss { leaf, proof: Proof { call, read, description }, getter, migration });
         }
         None
+    }
+
+    /// Whether a view that read a deleted variable is still there, and reads other storage. The setup may leave that variable empty.
+    pub(super) fn reads_elsewhere(&mut self, leaf: &Leaf) -> bool {
+        let Some(word) = Word::of(leaf, leaf.mask()).filter(|_| self.has_old_code) else { return false };
+        let old = self.before.harness;
+        let stored = self.before.stored(&word);
+        let is_view = |function: &&Function| function.kind == FunctionKind::Function && !function.can_change_state();
+        for view in old.interface().functions.iter().filter(is_view) {
+            let old_call = plain_call(view, sample_arguments(view));
+            let Some(call) = self.after.same(&old_call, old) else { continue };
+            self.before.call_with(&old_call, &word, stored);
+            self.after.call_with(&call, &word, stored);
+            let [old_slots, new_slots] = [&self.before, &self.after]
+                .map(|running| BTreeSet::from_iter(accessed_slots(&running.executor, running.main())));
+            let has_new_slot = new_slots.difference(&old_slots).any(|slot| !PROXY_SLOTS.contains(slot));
+            if old_slots.contains(&word.slot) && !new_slots.contains(&word.slot) && has_new_slot {
+                return true;
+            }
+        }
+        false
     }
 
     /// Whether the old setup stores another internal function in a variable than the new setup does.

@@ -90,7 +90,7 @@ fn by_view(
         }
         if let Some(output) = only(marker, &in_new_place[0]).filter(|_| has_own_order(function, &part.after)) {
             let word = marked(old);
-            let is_getter = output.len() == 1 && marker != U256::ONE && reads_only(running, &call, new, marked(new));
+            let is_getter = output.len() == 1 && reads_only(running, &call, new, marked(new));
             let result = if is_getter {
                 ProbeResult::Gets { word, value: marker }
             } else {

@@ -40,7 +40,11 @@ pub(super) fn assertions(writer: &Writer<'_>, state: &Snapshot, moved: &[Clash])
         }
         let message = format!("{name} {MOVED_MESSAGE}");
         match of_getter(writer, &probe) {
-            Some((store, claim)) => of_getters.extend([Statement::Blank, store, Statement::AssertWith(claim, message)]),
+            Some((store, claim)) => {
+                // A flag would take any other variable's word for true.
+                let at = if matches!(claim, Claim::True(_)) { 0 } else { of_getters.len() };
+                of_getters.splice(at..at, [Statement::Blank, store, Statement::AssertWith(claim, message)]);
+            }
             None => statements.extend(of_probe(writer, &probe, message)),
         }
         written.push(probe);
@@ -60,12 +64,6 @@ fn of_getter(writer: &Writer<'_>, probe: &SlotProbe) -> Option<(Statement, Claim
     let calls = &writer.harness.calls;
     let function = calls.function(probe.call.call);
     let class = Class::of(&function.outputs.first()?.ty.to_string())?;
-    let expected = match class {
-        Class::Unsigned | Class::Signed => value.to_string(),
-        Class::Address => format!("address({value})"),
-        Class::Bytes(32) => bytes32(value),
-        Class::Bool | Class::Bytes(_) => return None,
-    };
     let calldata = probe.call.calldata(calls);
     let mut arguments = Vec::new();
     for (input, word) in function.inputs.iter().zip(calldata.get(4..)?.chunks_exact(32)) {
@@ -74,28 +72,43 @@ fn of_getter(writer: &Writer<'_>, probe: &SlotProbe) -> Option<(Statement, Claim
     let main = calls.main().address;
     let account = writer.address(main);
     let read = writer.read((Some(main), &account), &function.signature, &arguments, class);
-    let store = simple!("vm.store({account}, {}, {})", bytes32(probe.slot), bytes32(word));
-    Some((store, Claim::Compare(read.code, "==", expected)))
+    let claim = match class {
+        Class::Unsigned | Class::Signed => Claim::Compare(read.code, "==", value.to_string()),
+        Class::Address => Claim::Compare(read.code, "==", format!("address({value})")),
+        Class::Bytes(32) => Claim::Compare(read.code, "==", bytes32(value)),
+        Class::Bool => Claim::True(read.code),
+        Class::Bytes(_) => return None,
+    };
+    let word = match word.trailing_zeros() - value.trailing_zeros() {
+        0 => bytes32(word),
+        shift => format!("bytes32(uint256({value}) << {shift})"),
+    };
+    Some((simple!("vm.store({account}, {}, {word})", bytes32(probe.slot)), claim))
 }
 
 fn of_probe(writer: &Writer<'_>, probe: &SlotProbe, message: String) -> Vec<Statement> {
     let account = writer.address(writer.harness.calls.main().address);
     let (slot, data) = (bytes32(probe.slot), writer.data(&probe.call));
     let read = |word: U256| format!("_readWith({account}, {slot}, {}, {data})", bytes32(word));
+    let mut statements = Vec::new();
+    for list in &probe.lists {
+        statements.push(simple!("vm.store({account}, {}, {})", bytes32(*list), bytes32(U256::ONE)));
+    }
+    let mut returned = |word: &U256| {
+        statements.push(simple!("returned = {}", read(*word)));
+        "returned".to_owned()
+    };
     let claim = match &probe.expected {
-        ProbeResult::Gets { word, value } => Claim::SameBytes(read(*word), format!("abi.encode({value})")),
+        ProbeResult::Gets { word, value } => Claim::SameBytes(returned(word), format!("abi.encode({value})")),
         ProbeResult::Returns { word, output } => {
             let words = Vec::from_iter(output.iter().map(|word| number(*word)));
-            Claim::SameBytes(read(*word), format!("abi.encode({})", words.join(", ")))
+            Claim::SameBytes(returned(word), format!("abi.encode({})", words.join(", ")))
         }
-        ProbeResult::DependsOn(word) => {
-            Claim::Compare(format!("keccak256({})", read(*word)), "!=", format!("keccak256({})", read(U256::ZERO)))
-        }
+        ProbeResult::DependsOn(word) => Claim::SameBytes(returned(word), read(U256::ZERO)).negated(),
         ProbeResult::Accesses => {
             Claim::True(format!("_usesSlot({}, {account}, {data}, {slot})", writer.address(probe.call.sender)))
         }
     };
-    let lengths =
-        probe.lists.iter().map(|list| simple!("vm.store({account}, {}, {})", bytes32(*list), bytes32(U256::ONE)));
-    lengths.chain([Statement::AssertWith(claim, message)]).collect()
+    statements.push(Statement::AssertWith(claim, message));
+    statements
 }

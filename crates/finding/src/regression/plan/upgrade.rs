@@ -2,14 +2,11 @@
 
 use super::Plan;
 use crate::regression::{
-    model::{Statement, TestStep, simple},
+    model::{Statement, TestStep, UPGRADE_HELPER, simple},
     script::mentions,
     write::{Writer, pranks},
 };
 use std::ops::Range;
-
-/// The helper's name.
-pub(in crate::regression) const UPGRADE_HELPER: &str = "_upgrade";
 
 /// The steps of a script that the helper makes.
 pub(super) struct UpgradeHelper {

@@ -1,7 +1,10 @@
 //! The name of a finding's test, the rule in its comment, and the message with which it fails.
 
-use super::compares_blocks;
-use crate::{annotation::failed_clause, model::Finding, regression::spelling::variable_name};
+use crate::{
+    annotation::failed_clause,
+    model::Finding,
+    regression::{law::compares_blocks, spelling::variable_name},
+};
 use bellwether_oracle::{
     experiment::{Effect, Law},
     oracle::{Cause, TOKENS_TAKEN, is_attack, traits},

@@ -2,7 +2,7 @@
 
 use super::{
     THIS, Writer,
-    endings::{Form, Role, prepared},
+    endings::{Form, Role},
     time::Rounds,
 };
 use crate::{
@@ -23,7 +23,7 @@ use bellwether_evm::evm::{CHEATCODE_ADDRESS, DEFAULT_SENDER};
 use bellwether_world::world::attacker::RETURN_REST;
 use bellwether_world::{
     harness::Action,
-    input::{CallbackAction, FunctionKind, InstanceId, SetupStep, Transaction, encode::decode, print::amount},
+    input::{CallbackAction, FunctionKind, SetupStep, Transaction, encode::decode, print::amount},
 };
 
 /// The number of local variables from which the arguments of a call get a scope of their own, to spare the stack.
@@ -151,12 +151,12 @@ impl Writer<'_> {
             false => self.form(call, replayed, role),
         };
         let arguments = self.take_statements();
-        let created = replayed.created.filter(|_| rounds.is_none() && !matches!(role, Role::Checked(_)));
-        match created {
-            Some(created) => self.create(call, form, created, &mut step),
-            None => form.write(role, &mut step),
+        let names_created = !replayed.created.is_empty() && rounds.is_none() && !matches!(role, Role::Checked(_));
+        match names_created {
+            true => self.create(call, form, &replayed.created, &mut step),
+            false => form.write(role, &mut step),
         }
-        let is_crowded = self.is_set_up || locals >= MAX_LOCALS && created.is_none();
+        let is_crowded = self.is_set_up || locals >= MAX_LOCALS && !names_created;
         match !arguments.is_empty() && is_crowded && call.is_plain() && !matches!(role, Role::Checked(_)) {
             true => step.act = vec![Statement::Block(String::new(), [arguments, step.act].concat())],
             false => step.prepare = [arguments, step.prepare].concat(),
@@ -203,23 +203,38 @@ impl Writer<'_> {
         let (address, options) = (self.address(callee), options(call.value, gas));
         let result = match check.map(|it| &it.ending) {
             Some(ExpectedEnd::Succeeds(ty) | ExpectedEnd::IfSucceeds(ty)) => ty.as_deref(),
-            _ => replayed.created.filter(|_| check.is_none()).map(|_| "address"),
+            _ => None,
         };
+        let created = if check.is_none() { &replayed.created[..] } else { &[] };
+        let is_unpacked = self.returns_as_addresses(call, created);
+        let result = match created {
+            [CreatedContract { output: 0, .. }] if !is_unpacked => Some("address"),
+            _ => result,
+        };
+        let needs_return_data = !created.is_empty() && !is_unpacked && result.is_none();
         // Any call makes the attacker's contract act.
         if call.callback.as_ref().is_some_and(|callback| callback.account == callee) {
             return Form::LowLevel(format!("{address}.call{options}(\"\")"));
         }
         let may_be_typed = replayed.before.has_code(callee)
             && callee != CHEATCODE_ADDRESS
+            && !needs_return_data
             && check.is_none_or(|check| !matches!(check.ending, ExpectedEnd::Captured { .. }));
-        match may_be_typed.then(|| self.typed(call, &address, result)).flatten() {
+        match may_be_typed.then(|| self.typed(call, &address, result, is_unpacked)).flatten() {
             Some((function, arguments)) => Form::Typed(format!("{function}{options}({})", arguments.join(", "))),
             None => Form::LowLevel(format!("{address}.call{options}({})", self.data(call))),
         }
     }
 
     /// The function with its receiver, and the arguments. If `result` is set, the function must return only that ABI type.
-    fn typed(&self, call: &Transaction, address: &str, result: Option<&str>) -> Option<(String, Vec<String>)> {
+    /// Several results can be unpacked only with the project's own declaration.
+    fn typed(
+        &self,
+        call: &Transaction,
+        address: &str,
+        result: Option<&str>,
+        is_unpacked: bool,
+    ) -> Option<(String, Vec<String>)> {
         let calls = &self.harness.calls;
         let (instance, function) = (calls.instance(call.call.target), calls.function(call.call));
         if !function.is_payable() && !call.value.is_zero() {
@@ -233,47 +248,19 @@ impl Writer<'_> {
             let names = |address| self.name(address);
             self.abi.borrow_mut().call((instance, function), &call.arguments, (address, result), &names)
         };
-        let (receiver, arguments) = imported.or_else(declared)?;
+        let (receiver, arguments) = if is_unpacked { imported? } else { imported.or_else(declared)? };
         Some((format!("{receiver}.{}", function.name), arguments))
     }
 
     /// The only return value of a called function.
-    fn output(&self, call: &Transaction) -> Option<&alloy_json_abi::Param> {
-        let contract = self.harness.build.contract(self.harness.contract_of(call.call.target)?);
-        let declared = abi_entry(&contract.abi, self.harness.calls.function(call.call))?;
-        if let [only] = &declared.outputs[..] { Some(only) } else { None }
+    pub(super) fn output(&self, call: &Transaction) -> Option<&alloy_json_abi::Param> {
+        if let [only] = self.outputs(call) { Some(only) } else { None }
     }
 
-    /// Makes a call that returns a new contract, and names that.
-    fn create(&mut self, call: &Transaction, form: Form, created: CreatedContract, step: &mut TestStep) {
-        let (value, contract) = match form {
-            Form::Typed(code) | Form::Internal(code) => {
-                let declared = self.output(call).and_then(|it| it.internal_type.as_ref()?.as_contract());
-                (code, declared.map(ToOwned::to_owned))
-            }
-            Form::LowLevel(code) => {
-                step.act.extend([simple!("(ok, returned) = {code}"), prepared()]);
-                ("abi.decode(returned, (address))".to_owned(), None)
-            }
-        };
-        let is_main = created.address == self.harness.calls.main().address;
-        let kind = if is_main { Some(InstanceId::MAIN) } else { created.kind };
-        let name = match kind {
-            Some(id) if is_main && self.names.contains_key(&id) => self.names[&id].clone(),
-            _ => self.local(kind.map_or("created", |id| &self.harness.calls.instance(id).contract)),
-        };
-        let address = contract.as_ref().map_or_else(|| value.clone(), |_| format!("address({value})"));
-        let (value, contract) = match self.move_main(&address).filter(|_| is_main) {
-            Some(statements) => {
-                step.act.extend(statements);
-                (created.address.to_string(), None)
-            }
-            None => (value, contract),
-        };
-        let (ty, value) = self.with_types(|types, _| types.convert(kind, &value, contract.as_deref()));
-        self.kinds.extend(kind.map(|id| (created.address, id)));
-        let variable = self.declare(created.address, &name, ty.as_deref());
-        step.act.push(simple!("{variable} = {value}"));
+    pub(super) fn outputs(&self, call: &Transaction) -> &[alloy_json_abi::Param] {
+        let contract = self.harness.contract_of(call.call.target).map(|id| self.harness.build.contract(id));
+        let declared = contract.and_then(|contract| abi_entry(&contract.abi, self.harness.calls.function(call.call)));
+        declared.map_or(&[], |declared| &declared.outputs)
     }
 
     /// The call of an inherited test function. Only an internal call stays under a prank that `setUp()` left open.

@@ -71,7 +71,7 @@ impl Writer<'_> {
 
     fn deploy_code(&mut self, call: &Transaction, replayed: &ReplayedStep, step: &mut TestStep) -> Option<Statement> {
         let [artifact, arguments, value] = &call.arguments[..] else { return None };
-        let (id, created) = (deployed_by(self.harness, call)?, replayed.created?);
+        let (id, created) = (deployed_by(self.harness, call)?, *replayed.created.first()?);
         let (contract, value, bytes) = (self.harness.build.contract(id), value.as_uint()?.0, arguments.as_bytes()?);
         let inputs = Interface::new(&contract.abi, &|_| None).constructor.inputs;
         let values = decode(&inputs, bytes);

@@ -12,6 +12,7 @@ use crate::regression::{
     model::{Check, Statement, TestStep, code_of, simple, uses},
     replay::ReplayedStep,
     script::{Script, is_hard_coded, named_arguments},
+    spelling::{noun_of, short_name},
 };
 use alloy_primitives::{Address, U256, hex};
 use bellwether_evm::evm::{Snapshot, TEST_ADDRESS};
@@ -23,8 +24,6 @@ use heck::ToUpperCamelCase;
 
 /// The highest nonce that is tried for an address.
 const MAX_NONCE: u64 = 4_096;
-/// The longest name of a contract that also names its variable.
-const MAX_NAME: usize = 20;
 
 /// The address at which a contract is deployed.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -366,26 +365,4 @@ fn labelled(parameters: &[&str], arguments: &[String]) -> String {
     }
     let pairs = Vec::from_iter(parameters.iter().zip(arguments).map(|(name, value)| format!("{name}: {value}")));
     format!("{{{}}}", pairs.join(", "))
-}
-
-/// The name for a contract's variable. A long one would break most lines of the test, so it is cut to its last word.
-fn short_name(contract: &str) -> &str {
-    let stem = contract.strip_suffix("Implementation").filter(|stem| !stem.is_empty()).unwrap_or(contract);
-    let starts_word = |at: &usize| {
-        let mut letters = stem[*at..].chars();
-        letters.next().is_some_and(char::is_uppercase) && letters.next().is_some_and(char::is_lowercase)
-    };
-    let last_word = stem.char_indices().map(|(at, _)| at).rfind(starts_word);
-    match last_word {
-        Some(start) if stem.len() > MAX_NAME => &stem[start..],
-        _ => stem,
-    }
-}
-
-/// What a parameter stands for: `token` for `_tokenAddress` or `newToken`.
-pub(super) fn noun_of(parameter: &str) -> &str {
-    let of_setter = parameter.trim_start_matches('_').strip_prefix("new");
-    let parameter = of_setter.filter(|stem| stem.starts_with(char::is_uppercase)).unwrap_or(parameter);
-    let stem = ["Address", "Addr"].iter().find_map(|suffix| parameter.trim_end_matches('_').strip_suffix(suffix));
-    stem.filter(|stem| stem.trim_matches('_').len() > 1).unwrap_or(parameter)
 }

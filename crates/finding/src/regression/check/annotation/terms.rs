@@ -175,9 +175,9 @@ impl Clauses<'_, '_> {
         let mut signatures = BTreeSet::from_iter(functions.clone().map(Function::signature)).into_iter();
         let (Some(signature), None) = (signatures.next(), signatures.next()) else { return Err(HIDDEN) };
         let class = functions.filter_map(result_class).next().ok_or(HIDDEN)?;
-        let address = Some(self.broken.account).filter(|_| account == self.account());
-        let code = self.writer.read((address, &account), &signature, &values, class).code;
-        Ok(self.variable(name, code, class))
+        let code = self.writer.read((self.writer.address_named(&account), &account), &signature, &values, class).code;
+        let noun = name.strip_prefix("get").filter(|noun| noun.starts_with(char::is_uppercase)).unwrap_or(name);
+        Ok(self.variable(noun, code, class))
     }
 
     fn is_result(&self, name: &str) -> bool {
