@@ -14,10 +14,12 @@ use std::{
     sync::Arc,
 };
 
+/// The saves in a row that change one file.
+pub(crate) const ROUND: u32 = 10;
 /// A new branch. `#` stands for a number that no other save has. A `pure` function may read `msg.data`.
 const BRANCH: &str = "if (msg.data.length == #) revert();";
 /// The line that each save inserts: besides branches, a failing assertion, a syntax error, nothing, and a comment.
-const LINES: [&str; 10] =
+const LINES: [&str; ROUND as usize] =
     [BRANCH, BRANCH, "assert(msg.data.length == #);", BRANCH, "if (#", BRANCH, "", "// #", BRANCH, BRANCH];
 
 pub(crate) struct Edits {
@@ -40,6 +42,10 @@ impl Edits {
         sites.retain(|site| site.is_on_success_path && originals.contains_key(&root.join(&site.file)));
         assert!(!sites.is_empty(), "the project has no external function that compiles");
         Self { root: root.to_owned(), originals, sites, file: String::new(), rng: ChaCha8Rng::seed_from_u64(seed) }
+    }
+
+    pub(crate) fn any_site(&mut self) -> Site {
+        self.sites.choose(&mut self.rng).unwrap().clone()
     }
 
     /// The file and text of a save, counted from 0.

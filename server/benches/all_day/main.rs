@@ -1,8 +1,10 @@
 //! The server's memory over an hour of saves, and its CPU use after the last one, on Linux:
 //! `cargo bench --bench all_day -- FOLDER`. Prints each sample as it is taken. The folder itself is not changed.
 
+mod branches;
 #[path = "../../tests/client/mod.rs"]
 mod client;
+mod disruptions;
 mod edits;
 #[allow(dead_code, reason = "shared with another benchmark")]
 #[path = "../edit_loop/process.rs"]
@@ -17,7 +19,8 @@ mod support;
 use bellwether_source::compile::{default_cache, project_folder};
 use clap::{Parser, value_parser};
 use client::Client;
-use edits::Edits;
+use disruptions::Disruptions;
+use edits::{Edits, ROUND};
 use samples::Samples;
 use serde_json::{Value, json};
 use std::{
@@ -43,6 +46,9 @@ struct Arguments {
     /// Seconds from the last save until CPU use is measured.
     #[arg(long, default_value_t = 300)]
     rest: u64,
+    /// Kills the compilers and switches the git branch once in ten saves, and checks that a finding is kept.
+    #[arg(long)]
+    disrupt: bool,
     /// Chooses the edits, and seeds the server.
     #[arg(long, default_value_t = 1)]
     seed: u64,
@@ -57,30 +63,51 @@ struct Arguments {
 }
 
 fn main() {
-    let Arguments { folder, saves, interval, rest, seed, executable, work, .. } = Arguments::parse();
+    let Arguments { folder, saves, interval, rest, disrupt, seed, executable, work, .. } = Arguments::parse();
     let folder = folder.canonicalize().unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
     let work = std::path::absolute(work).unwrap().join("all_day").join(folder.file_name().unwrap());
     let root = work.join("project");
     fresh_copy(&folder, &root);
+    let mut disruptions = disrupt.then(|| Disruptions::prepare(&root, seed));
     let mut edits = Edits::of(&root, seed);
 
     let options = json!({ "workers": 1, "seed": seed });
     let mut client = Client::start_command(Command::new(executable)).initialized(&root, options);
     wait_for_compilers(&mut client);
-    let (mut samples, mut open) = (Samples::start(), BTreeSet::new());
+    let mut open = BTreeSet::new();
+    if let Some(disruptions) = &disruptions {
+        disruptions.start(&mut client, &mut open);
+    }
+
+    let mut samples = Samples::start();
     let interval = Duration::from_secs(interval);
+    let mut now = Duration::ZERO;
     for number in 0..saves {
-        samples.take_until(interval * (number + 1), number, &mut client);
+        now += interval;
+        samples.take_until(now, number, &mut client);
         let (path, text) = edits.save(number);
         if open.insert(path.clone()) {
             client.open(&path);
         }
         client.change(&path, json!([{ "text": text }]));
         client.save(&path, &text);
+
+        let Some(disruptions) = &mut disruptions else { continue };
+        disruptions.after_save(number, &client);
+        if (number + 1).is_multiple_of(ROUND) {
+            samples.take_until(now + interval, number + 1, &mut client);
+            disruptions.switch_branch(&mut client, &open);
+            now += 2 * interval;
+            samples.take_until(now, number + 1, &mut client);
+            disruptions.check_finding(&mut client);
+        }
     }
-    let rested = interval * saves + Duration::from_secs(rest);
+    let rested = now + Duration::from_secs(rest);
     samples.take_until(rested + CPU_WINDOW, saves, &mut client);
-    samples.print_summary(interval * saves, rested);
+    samples.print_summary(now, rested);
+    if let Some(disruptions) = &disruptions {
+        disruptions.print_summary();
+    }
 
     client.request("shutdown", Value::Null);
     fs::write(work.join("server.log"), client.exit_while_fuzzing()).unwrap();
