@@ -89,12 +89,12 @@ fn measure(subject: &Subject<'_>, slip: &Path, tally: &mut Tally) -> Result<()> 
     let [planted, fix] = ["slip.patch", "fix.patch"].map(|name| slip.join(name));
     subject.apply(&planted, &[])?;
     let run = subject.fuzz_slip()?;
-    let finding = run.findings.iter().find(|finding| finding.is_about_upgrade()).or(run.findings.first());
-    println!("  {} slip: {}", name_of(slip), if finding.is_some() { "reported" } else { "missed" });
+    let is_reported = !run.findings.is_empty();
+    println!("  {} slip: {}", name_of(slip), if is_reported { "reported" } else { "missed" });
     run.print();
-    tally.reported += usize::from(finding.is_some());
-    if let Some(finding) = finding.filter(|_| subject.has_forge()) {
-        let is_red = subject.write_test(finding)? && subject.test_passes()? == Some(false);
+    tally.reported += usize::from(is_reported);
+    if is_reported && subject.has_forge() {
+        let is_red = write_first_test(subject, &run.findings)? && subject.test_passes()? == Some(false);
         subject.apply(&fix, &[])?;
         let is_green = is_red && subject.test_passes()? == Some(true);
         subject.apply(&fix, &["--reverse"])?;
@@ -104,6 +104,18 @@ fn measure(subject: &Subject<'_>, slip: &Path, tally: &mut Tally) -> Result<()> 
         tally.red_then_green += usize::from(is_green);
     }
     subject.apply(&planted, &["--reverse"])
+}
+
+/// Writes the test of the first finding that can have one, as a user would. Those about the upgrade come first.
+fn write_first_test(subject: &Subject<'_>, findings: &[Reported]) -> Result<bool> {
+    let mut findings = Vec::from_iter(findings);
+    findings.sort_by_key(|finding| !finding.is_about_upgrade());
+    for finding in findings {
+        if subject.write_test(finding)? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 fn name_of(path: &Path) -> String {
