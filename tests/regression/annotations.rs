@@ -3,7 +3,22 @@
 use crate::workplace::{FOUNDRY, SOLC, Workplace, write};
 
 /// Each contract with its bug and the fix.
-const CASES: [(&str, &str, &str); 16] = [
+const CASES: [(&str, &str, &str); 18] = [
+    (
+        "/// #invariant sum(staked) == sum(stakes.amount);
+        contract A { struct Stake { uint64 since; uint128 amount; }
+            mapping(address => mapping(address => Stake)) public stakes; mapping(address => uint256) public staked;
+            function stake(address on, uint8 n) external { stakes[msg.sender][on].amount += n; staked[msg.sender] += 0; } }",
+        "+= 0",
+        "+= n",
+    ),
+    (
+        "/// #invariant sum(locks.amount) == sum(added);
+        contract A { struct Lock { uint64 end; uint256 amount; } mapping(address => Lock[]) public locks; uint256[] added;
+            function lock(uint8 n) external { locks[msg.sender].push(Lock(1, n)); added.push(0); } }",
+        "push(0)",
+        "push(n)",
+    ),
     (
         "/// #invariant sum(positions.held) == issued;
         contract A { struct Position { uint64 since; uint128 held; } mapping(address => Position) positions; uint256 issued;
@@ -146,6 +161,9 @@ fn each_kind_of_annotation_is_red_with_the_bug_and_green_with_the_fix() {
     for at in 0..CASES.len() {
         let text = std::fs::read_to_string(place.project.root.join(format!("test/A{at}.bellwether.t.sol"))).unwrap();
         assert!(!text.replace("uint160(uint256(", "").contains("uint160("), "an account needs no conversion\n{text}");
+        if CASES[at].0.contains("sum(") {
+            assert!(!text.contains("The bug is inside the call"), "the test states the sum\n{text}");
+        }
     }
 }
 

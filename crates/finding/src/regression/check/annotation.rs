@@ -3,6 +3,7 @@
 
 mod folds;
 mod state;
+mod sums;
 mod terms;
 
 use super::{
@@ -71,7 +72,7 @@ pub(super) fn check(
         variables: BTreeMap::new(),
         is_old: false,
         depth: 0,
-        bound: None,
+        bound: Vec::new(),
     };
     if let Kind::Outcome(keyword, _) = annotation.kind {
         return Ok(clauses.outcome(keyword, &clause));
@@ -164,8 +165,8 @@ struct Clauses<'a, 'w> {
     variables: BTreeMap<(bool, String), Expr>,
     is_old: bool,
     depth: usize,
-    /// Inside of a quantifier, its variable and that variable's value.
-    bound: Option<(String, Expr)>,
+    /// Inside of a quantifier, its variable and that variable's value. Inside of a sum, its keys.
+    bound: Vec<(String, Expr)>,
 }
 
 impl Clauses<'_, '_> {
@@ -256,7 +257,7 @@ impl Clauses<'_, '_> {
     /// A value as an expression. It gets a variable if it is long, or read before the call. Inside of a quantifier there is none, to
     /// spare the stack.
     fn variable(&mut self, stem: &str, code: String, class: Class) -> Expr {
-        if self.bound.is_some() || !self.is_old && code.len() <= MAX_INLINE {
+        if !self.bound.is_empty() || !self.is_old && code.len() <= MAX_INLINE {
             return Expr { code, class };
         }
         if let Some(known) = self.variables.get(&(self.is_old, code.clone())) {

@@ -105,7 +105,7 @@ impl<'a> Clauses<'a, '_> {
         // One of several results always needs a variable.
         let arguments = Vec::from_iter(keys.iter().map(|key| key.code.as_str()));
         let key = (self.is_old, format!("{signature} {output} {arguments:?}"));
-        let is_shared = self.bound.is_none();
+        let is_shared = self.bound.is_empty();
         if let Some(known) = self.variables.get(&key).filter(|_| is_shared) {
             return Ok(known.clone());
         }
@@ -217,14 +217,18 @@ impl Sample {
             Class::Bytes(_) => number << 248,
             Class::Unsigned | Class::Signed | Class::Address => number,
         };
-        self.slot = keccak256([word, self.slot].map(|it| it.to_be_bytes::<32>()).concat()).into();
+        self.slot = entry_slot(self.slot, word);
         self.keys.push((word, key));
         self
     }
 }
 
+pub(super) fn entry_slot(mapping: U256, key: U256) -> U256 {
+    keccak256([key, mapping].map(|it| it.to_be_bytes::<32>()).concat()).into()
+}
+
 /// The slot and the byte at which a variable or a member starts.
-fn start_of(field: &StorageField) -> (U256, usize) {
+pub(super) fn start_of(field: &StorageField) -> (U256, usize) {
     let (slot, byte) = field.begin.div_rem(U512::from(32));
     (slot.wrapping_to(), byte.to())
 }

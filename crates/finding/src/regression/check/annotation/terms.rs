@@ -21,7 +21,7 @@ impl Clauses<'_, '_> {
         let term = |code: String, class| Ok(Expr { code, class });
         let root = root(expression);
         let variable = self.root_variable(expression);
-        if let Some((name, value)) = &self.bound {
+        for (name, value) in &self.bound {
             match expression {
                 Expression::Name(it) if it == name => return Ok(value.clone()),
                 Expression::Old(inner) if !self.is_old && inner.mentions(name) => return Err(NESTED),
@@ -43,7 +43,7 @@ impl Clauses<'_, '_> {
             }
             Expression::Old(inner) if self.is_old => self.term(inner),
             Expression::Old(inner) => {
-                let bound = self.bound.take();
+                let bound = std::mem::take(&mut self.bound);
                 self.is_old = true;
                 self.term(inner).inspect(|_| (self.is_old, self.bound) = (false, bound))
             }
