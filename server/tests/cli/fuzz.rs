@@ -101,6 +101,25 @@ fn the_json_report_has_its_fields() {
 }
 
 #[test]
+fn the_cause_names_the_call_that_a_proxy_has_forwarded() {
+    let folder = tempfile::tempdir().unwrap();
+    let source = "pragma solidity ^0.8.20;
+        contract Logic { uint256 n; function add() external { n += 1; } }
+        contract Counter {
+            uint256 n;
+            address immutable logic = address(new Logic());
+            function add() external { (bool ok,) = logic.delegatecall(msg.data); require(ok); }
+            function check() external view { assert(n != 1); }
+        }";
+    std::fs::write(folder.path().join("Counter.sol"), source).unwrap();
+    given::store(&folder.path().join("corpus"), folder.path(), "Counter", "add(); check()");
+    let output =
+        bellwether(folder.path(), &with(&["fuzz", ".", "--corpus=corpus", "--contract=Counter", "--fail-fast"]));
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert!(text.contains("n became 1 at Counter.sol:2, in add()\n"), "{text}");
+}
+
+#[test]
 fn a_saved_finding_is_replayed_until_it_is_fixed() {
     let folder = given_counter();
     bellwether(folder.path(), &with(&["fuzz", ".", "--corpus=corpus", "--quiet", "--findings", "found"]));

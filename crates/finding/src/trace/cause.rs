@@ -5,6 +5,7 @@ use super::{
     run::TracedRun,
 };
 use crate::{model::Finding, story::sender, trace_values::CauseLine};
+use bellwether_evm::evm::CallKind;
 use bellwether_oracle::oracle::traits;
 use bellwether_source::compile::{Source, SourceRange};
 use bellwether_trace::{Callee, Failure, Frame, Replay, Write};
@@ -177,7 +178,7 @@ impl TracedRun<'_> {
         if changes.is_empty() {
             return None;
         }
-        let (message, _) = frame.message()?;
+        let message = call_before_proxies(frame)?;
         let outer =
             if message.parent.is_some() { self.call(message) } else { self.headlines[write.transaction].call.clone() };
         let context = match &frame.callee {
@@ -193,6 +194,17 @@ impl TracedRun<'_> {
 
     fn line(&self, before: &str, range: SourceRange, after: String) -> CauseLine {
         CauseLine { before: before.to_owned(), source: self.source(range).clone(), span: range.1, after }
+    }
+}
+
+/// The call of an account in which a frame runs. If a proxy has only forwarded that call, it is the call of the proxy.
+fn call_before_proxies(frame: &Frame) -> Option<&Frame> {
+    let (message, call) = frame.message()?;
+    match message.parent.as_deref().and_then(Frame::message) {
+        Some((proxy, outer)) if call.kind == CallKind::Delegate && call.input == outer.input => {
+            call_before_proxies(proxy)
+        }
+        _ => Some(message),
     }
 }
 
