@@ -238,6 +238,20 @@ fn an_annotation_reads_members_and_private_variables_through_getters() {
 }
 
 #[test]
+fn with_via_ir_a_test_that_does_not_wait_reads_the_clock() {
+    let place = place(
+        "/// #invariant end == 0 || end > block.timestamp;
+        contract A { uint256 public end; function open() external { end = block.timestamp + 0; } }",
+        &[(FOUNDRY.0, &format!("{}\nvia_ir = true\n", FOUNDRY.1))],
+    );
+    let findings = [place.finding("A", deployed([]), [step("alice", "open()", [])])];
+    place.check(&findings, &[SOLC], &[], |_| fix(&place, "+ 0", "+ 1 days"));
+    assert!(place.project.compiler.via_ir);
+    let text = std::fs::read_to_string(regression_path(&findings[0], &place.project)).unwrap();
+    assert!(text.contains("a.end() > block.timestamp") && !text.contains("vm.warp"), "{text}");
+}
+
+#[test]
 fn an_annotation_of_an_internal_function_is_asserted_after_the_call() {
     let place = place(
         "contract A { bytes32 constant BANNED = keccak256('BANNED'); uint256 exits;

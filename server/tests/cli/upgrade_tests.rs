@@ -66,6 +66,23 @@ fn the_old_version_is_source_in_a_file_of_its_own_which_is_never_overwritten() {
 }
 
 #[test]
+fn the_test_keeps_the_time_that_only_the_expected_result_needs() {
+    let members = |name: &str| {
+        format!(
+            "uint first; uint second; function visit() external {{ {name} = block.timestamp; }}
+            function lastVisit() external view returns (uint) {{ return {name}; }}"
+        )
+    };
+    let repository = upgrade(&contract("Bank", "", &members("first")), &contract("Bank", "", &members("second")));
+    let test = write_test(&repository);
+    let run = || forge_test(&repository.0.root(), &[newest_compiler().0.split('+').next().unwrap()], &[]);
+    assert_eq!(run().failed.len(), 1, "{test}");
+    repository.edit("src/A.sol", "return second;", "return second == 0 ? first : second;");
+    let green = run();
+    assert_eq!((green.passed.len(), green.failed.len()), (1, 0), "{test}\n{}", green.output);
+}
+
+#[test]
 fn an_old_version_that_inherits_documentation_is_source_too() {
     let documented = |members: &str| {
         let base = "abstract contract Named { function name() external pure virtual returns (uint); }\n";

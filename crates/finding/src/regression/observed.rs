@@ -16,6 +16,8 @@ pub(super) struct Observed<'a> {
     pub(super) has_output: bool,
     /// Whether an account in one of the `slots` is written by its name.
     pub(super) names_accounts: bool,
+    /// If the test expects the last call to end as it would without an upgrade, the number of setup steps that make the upgrade.
+    pub(super) upgrade_steps: Option<usize>,
 }
 
 /// The end of a run.
@@ -87,6 +89,11 @@ impl Ended<'_> {
     fn unmoved(&self, word: U256) -> U256 {
         let original = self.moved.iter().find(|(_, new)| U256::from_be_slice(new.as_slice()) == word);
         original.map_or(word, |(old, _)| old.into_word().into())
+    }
+
+    /// Whether the last call succeeded, and its output.
+    pub(super) fn result(&self) -> impl Iterator<Item = U256> {
+        std::iter::once(U256::from(self.outcome.status == Status::Success)).chain(self.output())
     }
 
     /// The words of the last call's result or error, whose accounts a test writes by their names.

@@ -264,7 +264,8 @@ impl<'a> Plan<'a> {
                 // block.
                 if witness.fork.is_some()
                     || self.laws.iter().any(compares_blocks)
-                    || operands.any(|(operand, _)| is_copied_block_field(&operand.text, project))
+                    || operands
+                        .any(|(operand, _)| is_copied_block_field(&operand.text, self.script.may_read_clock(project)))
                 {
                     return None;
                 }
@@ -274,13 +275,14 @@ impl<'a> Plan<'a> {
                     Some(effects) => Observed { slots: &effects.slots, has_output: true, ..observed },
                     None => Observed { slots: &old_slot, names_accounts: true, ..observed },
                 };
+                observed.upgrade_steps =
+                    self.upgrade_steps().filter(|_| matches!(witness.proxy_fault, Some(ProxyFault::Lost { .. })));
                 let may_fail =
                     matches!(self.effect(), Some(Effect::FailedCheck(CheckFailure::Panic(_) | CheckFailure::BurntGas)));
                 // The rehearsal does not write the shared slot, so its call takes another path than the test's.
                 (Some(finding.violation.oracle), has_failed && !may_fail || witness.shared_slot.is_some())
             }
         };
-        let waits = self.script.own().iter().filter_map(transaction).any(|it| it.env.seconds > 0 || it.env.blocks > 0);
         // A pin is run on its mutant, and replaced if it has lost too much.
         let world = !needs_world || matches!(self.purpose, Purpose::Pin(_));
         // A fix may be in any initializer of a proxy, but that of a layout is in the declarations.
@@ -290,7 +292,7 @@ impl<'a> Plan<'a> {
             world,
             steps,
             dependencies: is_of_layout,
-            clock: !(kept.start_time || project.compiler.via_ir && waits),
+            clock: !(kept.start_time || project.compiler.via_ir && self.script.waits()),
             kept,
         };
         let (whole, start) = ((self.script.clone(), self.needs.clone()), self.replay.before(self.script.inherited));
@@ -499,8 +501,8 @@ fn add_readings(term: &Term, calls: &mut BTreeSet<usize>) {
 }
 
 /// Whether a test holds the value that this operand has in the finding's block.
-fn is_copied_block_field(operand: &str, project: &Project) -> bool {
-    operand.starts_with("block.") && (project.compiler.via_ir || !check::is_clock(operand))
+fn is_copied_block_field(operand: &str, may_read_clock: bool) -> bool {
+    operand.starts_with("block.") && !(may_read_clock && check::is_clock(operand))
 }
 
 fn is_exploit(finding: &Finding) -> bool {

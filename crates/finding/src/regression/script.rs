@@ -3,7 +3,7 @@
 use super::inheriting;
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{CHEATCODE_ADDRESS, Snapshot, signatures::SIGNERS};
-use bellwether_source::compile::ContractId;
+use bellwether_source::{compile::ContractId, project::Project};
 use bellwether_world::{
     harness::Harness,
     input::{InstanceId, Parameter, Sequence, Setup, SetupStep, Transaction, Type, Value},
@@ -65,6 +65,17 @@ impl Script {
     /// The index of the first step that belongs to the finding and not to its world. A failing setup ends with that step.
     pub(super) fn first_call(&self) -> usize {
         self.steps.len().saturating_sub(self.calls.max(1)).max(self.inherited)
+    }
+
+    /// Whether the test moves the time or the block number.
+    pub(super) fn waits(&self) -> bool {
+        self.own().iter().filter_map(transaction).any(|it| it.env.seconds > 0 || it.env.blocks > 0)
+    }
+
+    /// Whether the test may read `block.timestamp` and `block.number`. Via-IR takes them for constant within a call, so
+    /// nothing may move them: neither a wait nor a handler of the project's tests.
+    pub(super) fn may_read_clock(&self, project: &Project) -> bool {
+        !project.compiler.via_ir || !self.waits() && self.inherited == 0
     }
 
     /// The account that makes the first deployment of the test.

@@ -51,6 +51,7 @@ pub(super) struct Writer<'a> {
     pub(super) changes_state: bool,
     /// Whether the test has signatures, whose digests may hold the address of a contract that a factory creates.
     pub(super) has_signatures: bool,
+    pub(super) may_read_clock: bool,
     /// The file of the main contract, if that is a wrapper outside of the test file.
     pub(super) wrapper_path: Option<PathBuf>,
     /// The body of the helper that makes the upgrade.
@@ -114,6 +115,7 @@ impl<'a> Writer<'a> {
             is_set_up: false,
             changes_state: false,
             has_signatures: false,
+            may_read_clock: script.may_read_clock(project),
             wrapper_path: None,
             upgrade: None,
             proxy_data: None,

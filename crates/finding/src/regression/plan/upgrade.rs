@@ -32,6 +32,12 @@ impl Plan<'_> {
         Some(UpgradeHelper { deployment: (!is_shared).then_some(deployment), calls })
     }
 
+    /// The number of steps at the end of the setup that upgrade the proxy and migrate it.
+    pub(super) fn upgrade_steps(&self) -> Option<usize> {
+        let setup = &self.script.steps[..self.script.steps.len() - self.script.calls];
+        Some(self.harness.calls.proxy_rules()?.parts(setup)?.upgrade.len())
+    }
+
     /// Gives the writer the helper's body, and returns the step that calls it.
     pub(super) fn write_upgrade(&self, writer: &mut Writer<'_>, helper: &UpgradeHelper) -> TestStep {
         let deployment = helper.deployment.map(|at| self.plain_steps(writer, at..at + 1)).unwrap_or_default();

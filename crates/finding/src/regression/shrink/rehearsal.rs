@@ -7,7 +7,7 @@ use crate::regression::{
 };
 use alloy_primitives::{Address, B256, Bytes, U256};
 use bellwether_evm::evm::{
-    BlockVisit, Call, CallKind, CallTarget, Executor, Moment, Snapshot, Status, signatures::Signer,
+    BlockVisit, Call, CallKind, CallTarget, Executor, Moment, Outcome, Snapshot, Status, signatures::Signer,
 };
 use bellwether_world::{
     harness::{Action, Harness},
@@ -67,6 +67,7 @@ impl<'a> Rehearsal<'a> {
         let mut moves = self.moves(script, needs);
         let (mut state, mut now) = self.start(script, needs, &moves);
         let (mut paths, mut earlier, mut last, is_first) = (Vec::new(), Vec::new(), None, created.is_empty());
+        let mut calls = Vec::new();
         for (at, step) in script.own().iter().enumerate() {
             let mut call = moves.call(self.harness.call(Action::of(step), now));
             if !needs.blocks {
@@ -85,10 +86,28 @@ impl<'a> Rehearsal<'a> {
             }
             earlier.push(std::mem::replace(&mut state, self.executor.commit()));
             (now, last) = (state.moment(), Some(outcome));
+            calls.push(call);
         }
         let states = Vec::from_iter(std::iter::once(&state).chain(earlier.iter().rev()));
         let ended = Ended { states: &states, outcome: &last?, moved: &moves.0 };
-        Some(RehearsalResult { paths, values: self.observed.values(&mut self.executor, &ended) })
+        let mut values = self.observed.values(&mut self.executor, &ended);
+        if let Some(upgrade_steps) = self.observed.upgrade_steps {
+            let first_call = calls.len().checked_sub(script.calls)?;
+            let before_upgrade = earlier.get(first_call.checked_sub(upgrade_steps)?)?;
+            let outcome = self.last_outcome(before_upgrade, &calls[first_call..])?;
+            values.extend(Ended { outcome: &outcome, ..ended }.result().map(Some));
+        }
+        Some(RehearsalResult { paths, values })
+    }
+
+    fn last_outcome(&mut self, start: &Snapshot, calls: &[Call]) -> Option<Outcome> {
+        let (mut state, mut last) = (start.clone(), None);
+        for call in calls {
+            let outcome = self.executor.execute(&state, call);
+            self.gas += outcome.gas;
+            (state, last) = (self.executor.commit(), Some(outcome));
+        }
+        last
     }
 
     /// Inverting the bits reverses the order of addresses too, so code that sorts them takes another path.

@@ -80,7 +80,7 @@ impl Clauses<'_, '_> {
     /// A value outside of the contract's storage: a parameter, a constant, a local variable, or a field of the block.
     fn given(&mut self, expression: &Expression) -> Result<Expr> {
         let text = expression.to_string();
-        if is_clock(&text) && !self.writer.project.compiler.via_ir {
+        if is_clock(&text) && self.writer.may_read_clock {
             return Ok(Expr { code: text, class: Class::Unsigned });
         }
         let Some((operand, word)) = self.broken.operands.iter().find(|(it, _)| it.text == text) else {
