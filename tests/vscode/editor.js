@@ -10,11 +10,12 @@ const LIMIT_MS = 180_000;
 /** How long one of several tries waits for what a key or a click opens. */
 const TRY_MS = 10_000;
 const TRIES = 18;
+const SCREEN = { viewport: { width: 1280, height: 720 }, deviceScaleFactor: 1.5 };
 
 class Editor {
   /** Opens a window on `address`; pictures go to `pictures`. */
-  static async open(browser, address, pictures) {
-    const context = await browser.newContext({ viewport: { width: 1280, height: 720 }, deviceScaleFactor: 1.5 });
+  static async open(browser, address, pictures, screen = SCREEN) {
+    const context = await browser.newContext(screen);
     context.setDefaultTimeout(LIMIT_MS);
     await context.addInitScript(recordStatus);
     const page = await context.newPage();

@@ -115,7 +115,7 @@ function packageNeighbour(folder, vsce) {
 
 class Workbench {
   /** Starts it in a folder of its own. `compilers` is the cache's folder of them; `forge`, which compiles with `solc`, is where Foundry's installer puts it. */
-  static async start({ folder, ripgrep, server, compilers, forge, solc }) {
+  static async start({ folder, ripgrep, server, compilers, forge, solc, overrides = {} }) {
     const { server: code, modules } = tools(ripgrep);
     const data = path.join(folder, "data");
     const extensions = path.join(folder, "extensions");
@@ -127,7 +127,7 @@ class Workbench {
     }
     fs.symlinkSync(forge, path.join(foundry, "forge"));
     fs.symlinkSync(compilers, path.join(cache, "solc"));
-    fs.writeFileSync(path.join(data, "User/settings.json"), JSON.stringify(settings(cache), null, 2));
+    fs.writeFileSync(path.join(data, "User/settings.json"), JSON.stringify({ ...settings(cache), ...overrides }, null, 2));
 
     const env = {
       ...process.env,
