@@ -158,10 +158,10 @@ fn each_kind_of_annotation_is_red_with_the_bug_and_green_with_the_fix() {
     let found = (0..CASES.len())
         .map(|at| place.first_found(&format!("A{at}"), |it| it.violation.oracle == "annotation").unwrap());
     place.check(&Vec::from_iter(found), &[SOLC], &[], |root| fill(root, true));
-    for at in 0..CASES.len() {
+    for (at, (source, ..)) in CASES.iter().enumerate() {
         let text = std::fs::read_to_string(place.project.root.join(format!("test/A{at}.bellwether.t.sol"))).unwrap();
         assert!(!text.replace("uint160(uint256(", "").contains("uint160("), "an account needs no conversion\n{text}");
-        if CASES[at].0.contains("sum(") {
+        if source.contains("sum(") {
             assert!(!text.contains("The bug is inside the call"), "the test states the sum\n{text}");
         }
     }

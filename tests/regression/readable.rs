@@ -233,8 +233,38 @@ fn an_annotation_reads_members_and_private_variables_through_getters() {
         fix(&place, "/**/", "require(grants[0].claimed + n <= grants[0].amount);");
         fix(&place, "/*b*/", "issued += n;");
     });
-    assert_has(&place, &findings[0], &["test_claim_claimedIsAtMostAmount", "(, uint256 claimed) = a.grants("]);
+    assert_has(&place, &findings[0], &["test_claim_claimedIsAtMostAmount", "uint256 claimed) = a.grants("]);
     assert_has(&place, &findings[1], &["b.creditOf(", "b.total()"]);
+}
+
+#[test]
+fn an_annotation_reads_each_getter_once_and_calls_contracts_by_their_names() {
+    let place = place(
+        "contract Feed { function cap() external pure returns (uint256) { return 1; } }
+        /// #invariant grant.claimed <= grant.amount;
+        /// #invariant spent <= feed.cap();
+        contract A { struct Grant { uint256 amount; uint256 claimed; } Grant public grant; Feed feed;
+            uint256 spent; uint256 lock = 1;
+            constructor(Feed feed_) { feed = feed_; }
+            function spentSoFar() external view returns (uint256) { require(lock == 1); return spent; }
+            function claim() external { grant.claimed += 1; }
+            function spend() external { spent += 2; } }",
+        &[],
+    );
+    let harness = std::sync::Arc::new(sequences::harness(&place.build, "A"));
+    let findings = ["claim()", "spend()"].map(|call| {
+        let found = sequences::triage(&harness, &place.project.config, &sequences::parse(&harness, call));
+        Finding::clone(&found[0])
+    });
+    place.check(&findings, &[SOLC], &[], |_| {
+        fix(&place, "+= 1", "+= 0");
+        fix(&place, "+= 2", "+= 1");
+    });
+    assert_has(
+        &place,
+        &findings[0],
+        &["(uint256 amount, uint256 claimed) = a.grant()", "a.spentSoFar() <= feed.cap()"],
+    );
 }
 
 #[test]

@@ -47,7 +47,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
 };
-use wording::{name, rule_line};
+use wording::{name, rule_lines};
 
 /// The message with which a test that pins a behaviour fails.
 pub(super) const PIN_MESSAGE: &str = "the pinned behaviour changed";
@@ -121,7 +121,8 @@ impl<'a> Plan<'a> {
         let is_transient = matches!(&finding.witness.values, Grounds::Overwrites(it) if it.write.is_transient);
         let config = (is_transient && law == Law::never(Effect::Collision))
             .then(|| "forge-config: default.isolate = false".to_owned());
-        let comment = std::iter::once(title).chain(rule_line(finding)).chain(fork).chain(config).collect();
+        let rule = rule_lines(finding).unwrap_or_default();
+        let comment = std::iter::once(title).chain(rule).chain(fork).chain(config).collect();
         let titles = (name(finding, (harness, &sequence), &law), comment);
         Ok(Self::of(&sequence, replay, (Purpose::Finding(finding), vec![law]), titles))
     }

@@ -52,7 +52,7 @@ pub(super) fn of_only_value(replayed: &Replayed<'_>, account: Address, slot: U25
     }
 }
 
-/// A view that takes these keys, reads no other slot, and returns only these bits of the slot.
+/// A view that takes these keys, and returns only these bits of the slot.
 pub(super) fn of_field<'a>(
     replayed: &Replayed<'a>,
     (account, slot): (Address, U256),
@@ -69,11 +69,23 @@ pub(super) fn of_field<'a>(
     let views = functions_of(harness, instance).filter(|view| may_be_getter(view));
     views.filter(|view| view.inputs.len() == keys.len() && view.outputs.len() == 1).find(|view| {
         let call = probe.call_of(view, keys);
-        probe.states.iter().zip(values).all(|(state, value)| {
-            let returned = returned_words(&mut probe.executor, state, &call);
-            let mut reads = probe.executor.observation().reads.iter();
-            returned == [value] && reads.all(|read| read.slot == slot || PROXY_SLOTS.contains(&read.slot))
-        })
+        let mut samples = probe.states.iter().zip(values);
+        samples.all(|(state, value)| returns_slot_alone(&mut probe.executor, state, &call, slot, value))
+    })
+}
+
+/// Whether a call returns `value`, and each other slot that it reads can only make it revert, as a reentrancy lock does.
+fn returns_slot_alone(executor: &mut Executor, state: &Snapshot, call: &Call, slot: U256, value: U256) -> bool {
+    if returned_words(executor, state, call) != [value] {
+        return false;
+    }
+    let mut others = executor.observation().reads.clone();
+    others.retain(|read| read.slot != slot && !PROXY_SLOTS.contains(&read.slot));
+    others.into_iter().all(|other| {
+        let word = state.slot(other.address, other.slot);
+        let results = [word.wrapping_add(U256::ONE), !word]
+            .map(|word| returned_words(executor, &state.with_slot(other.address, other.slot, word), call));
+        results.iter().any(Vec::is_empty) && results.iter().all(|result| result.is_empty() || *result == [value])
     })
 }
 

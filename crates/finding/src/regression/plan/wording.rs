@@ -10,7 +10,7 @@ use bellwether_oracle::{
     oracle::{Cause, TOKENS_TAKEN, is_attack, traits},
     witness::ProxyFault,
 };
-use bellwether_source::spec::{Annotation, Expression, Kind};
+use bellwether_source::spec::{Annotation, Expression, Kind, RevertKeyword};
 use bellwether_world::{harness::Harness, input::Sequence};
 use heck::ToUpperCamelCase;
 
@@ -18,6 +18,8 @@ use heck::ToUpperCamelCase;
 const MAX_CLAUSE: usize = 80;
 /// The longest rule that fits into a line of a comment.
 const MAX_QUOTE: usize = 99;
+/// The room for text in a line of a function's comment.
+const COMMENT_WIDTH: usize = 112;
 /// The longest name of what a test expects.
 const MAX_EXPECTATION: usize = 48;
 
@@ -125,13 +127,31 @@ fn noun(value: &Expression) -> Option<String> {
     }
 }
 
-/// The line of a test's comment that quotes the broken annotation.
-pub(super) fn rule_line(finding: &Finding) -> Option<String> {
-    let whole = stated_rule(finding)?.kind.condition()?.to_string();
-    let (_, clause) = failed_clause(finding.witness.annotation.as_ref()?, &finding.harness)?;
-    // The title gives the line of an annotation that is too long to quote.
-    let mut quotes = [whole, clause.to_string()].into_iter();
-    quotes.find(|quote| quote.len() <= MAX_QUOTE).map(|quote| format!("The rule: `{quote}`."))
+/// The lines of a test's comment that quote the broken annotation. Of a long one, they quote the false clause.
+pub(super) fn rule_lines(finding: &Finding) -> Option<Vec<String>> {
+    let broken = finding.witness.annotation.as_ref()?;
+    let kind = &broken.written(&finding.harness)?.kind;
+    let whole = kind.condition()?.to_string();
+    let rule = match kind {
+        Kind::Outcome(RevertKeyword::SucceedsIf, _) => format!("the call succeeds if `{whole}`"),
+        Kind::Outcome(RevertKeyword::RevertsIf, _) => format!("the call reverts if `{whole}`"),
+        Kind::Outcome(RevertKeyword::RevertsIff, _) => format!("the call reverts exactly if `{whole}`"),
+        _ if whole.len() <= MAX_QUOTE => format!("`{whole}`"),
+        _ => format!("`{}`", failed_clause(broken, &finding.harness)?.1),
+    };
+    Some(comment_lines(&format!("The rule: {rule}.")))
+}
+
+/// Breaks a text between words, so that each line fits into the comment of a function.
+fn comment_lines(text: &str) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    for word in text.split(' ') {
+        match lines.last_mut() {
+            Some(line) if line.len() + 1 + word.len() <= COMMENT_WIDTH => *line += &format!(" {word}"),
+            _ => lines.push(word.to_owned()),
+        }
+    }
+    lines
 }
 
 /// The false clause of an annotation without a label, or else the finding's title.
@@ -161,6 +181,14 @@ fn stated_rule(finding: &Finding) -> Option<&Annotation> {
 mod tests {
     use super::*;
     use bellwether_source::spec::parse_expression;
+
+    #[test]
+    fn a_long_rule_is_quoted_whole() {
+        let rule = ["balances[account] <= totalSupply"; 9].join(" && ");
+        let lines = comment_lines(&rule);
+        assert!(lines.len() == 3 && lines.iter().all(|line| line.len() <= COMMENT_WIDTH), "{lines:?}");
+        assert_eq!(lines.join(" "), rule);
+    }
 
     #[test]
     fn a_clause_is_named_in_words() {

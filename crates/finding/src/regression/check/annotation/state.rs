@@ -3,6 +3,7 @@
 use super::{Clauses, HIDDEN, Result};
 use crate::regression::{
     check::values::{Expr, load, type_name},
+    model::{Statement, simple},
     slot_getter,
 };
 use alloy_json_abi::Function;
@@ -112,7 +113,7 @@ impl<'a> Clauses<'a, '_> {
         let name = if self.is_old { self.local(stem) } else { self.writer.local(stem) };
         let query = Query { output: Some(*output), ..Query::new(account, signature, Vec::new()) };
         let (declaration, value) = self.writer.read_output(&query, keys, name);
-        self.statements().push(declaration);
+        add_destructuring(self.statements(), declaration);
         if is_shared {
             self.variables.insert(key, value.clone());
         }
@@ -221,6 +222,32 @@ impl Sample {
         self.keys.push((word, key));
         self
     }
+}
+
+/// Adds a declaration such as `(, uint256 end) = getter()`, or joins it with an earlier one of the same call.
+fn add_destructuring(statements: &mut Vec<Statement>, declaration: Statement) {
+    for earlier in statements.iter_mut() {
+        if let Some(both) = joined_destructuring(earlier, &declaration) {
+            *earlier = both;
+            return;
+        }
+    }
+    statements.push(declaration);
+}
+
+fn joined_destructuring(first: &Statement, second: &Statement) -> Option<Statement> {
+    let (Statement::Simple(first), Statement::Simple(second)) = (first, second) else { return None };
+    let (first_variables, call) = first.strip_prefix('(')?.split_once(") = ")?;
+    let (second_variables, second_call) = second.strip_prefix('(')?.split_once(") = ")?;
+    if call != second_call || first_variables.split(',').count() != second_variables.split(',').count() {
+        return None;
+    }
+    let mut variables = Vec::new();
+    for pair in first_variables.split(',').zip(second_variables.split(',')) {
+        let ((variable, "") | ("", variable)) = pair else { return None };
+        variables.push(variable);
+    }
+    Some(simple!("({}) = {call}", variables.join(",")))
 }
 
 pub(super) fn entry_slot(mapping: U256, key: U256) -> U256 {

@@ -60,7 +60,8 @@ impl<'a> Clauses<'a, '_> {
         let class = addends.first().map_or(Class::Unsigned, |(first, _)| first.value.class);
         let starts_sum = addends.first().is_some_and(|(first, loops)| first.statements.is_empty() && loops.is_empty());
         let start = if starts_sum { addends.remove(0).0.value.code } else { "0".to_owned() };
-        let total = self.declare("sum", &start, class);
+        let variable = self.root_variable(container).ok_or(HIDDEN)?;
+        let total = self.declare(&format!("{}_sum", variable.name), &start, class);
         for (Part { mut statements, value }, loops) in addends {
             statements.push(simple!("{} += {}", total.code, value.code));
             for head in loops.into_iter().rev() {

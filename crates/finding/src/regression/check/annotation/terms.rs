@@ -1,6 +1,6 @@
 //! Translates the expressions of an annotation into those of a test.
 
-use super::{Clauses, HIDDEN, MID_CALL, NESTED, Position, Result};
+use super::{Clauses, HIDDEN, MID_CALL, NESTED, Position, Result, state::start_of};
 use crate::regression::{
     abi::bare,
     check::{
@@ -9,7 +9,8 @@ use crate::regression::{
     },
 };
 use alloy_json_abi::Function;
-use alloy_primitives::U256;
+use alloy_primitives::{Address, U256};
+use bellwether_evm::code::StorageType;
 use bellwether_source::spec::{Class, Expression, Kind};
 use std::collections::BTreeSet;
 
@@ -146,6 +147,7 @@ impl Clauses<'_, '_> {
         let values = arguments.iter().map(|argument| self.term(argument)).collect::<Result<Vec<_>>>()?;
         match (Class::of(own), &values[..]) {
             (Some(Class::Address), [only]) if only.class == Class::Address => return Ok(only.clone()),
+            (Some(Class::Unsigned), [only]) if own == "uint256" && only.is_unsigned_name() => return Ok(only.clone()),
             (Some(class), [only]) => {
                 let narrow = format!("{own}({})", only.code);
                 let is_narrow = matches!(class, Class::Unsigned | Class::Signed)
@@ -163,7 +165,7 @@ impl Clauses<'_, '_> {
         }
         let (account, name, contracts) = match callee {
             Expression::Member(receiver, name) => {
-                (self.term(receiver)?.code, name.as_str(), &harness.build.contracts[..])
+                (self.receiver(receiver)?, name.as_str(), &harness.build.contracts[..])
             }
             _ => (self.account(), own, std::slice::from_ref(harness.build.contract(self.broken.contract))),
         };
@@ -178,6 +180,18 @@ impl Clauses<'_, '_> {
         let code = self.writer.read((self.writer.address_named(&account), &account), &signature, &values, class).code;
         let noun = name.strip_prefix("get").filter(|noun| noun.starts_with(char::is_uppercase)).unwrap_or(name);
         Ok(self.variable(noun, code, class))
+    }
+
+    /// The contract that an annotation calls. If a state variable holds one that the test has a name for, that name.
+    fn receiver(&mut self, receiver: &Expression) -> Result<String> {
+        let stored = self.state_variable(receiver).filter(|variable| matches!(variable.ty, StorageType::Contract));
+        let named = stored.and_then(|variable| {
+            let (slot, byte) = start_of(variable);
+            let [before, after] = [&self.replay.before, &self.replay.after]
+                .map(|state| Address::from_word((state.slot(self.broken.account, slot) >> (8 * byte)).into()));
+            self.writer.name(after).filter(|_| before == after && !after.is_zero())
+        });
+        named.map_or_else(|| Ok(self.term(receiver)?.code), Ok)
     }
 
     fn is_result(&self, name: &str) -> bool {
