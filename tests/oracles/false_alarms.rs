@@ -105,6 +105,22 @@ fn an_optional_or_logged_signature_may_be_anyones() {
 }
 
 #[test]
+fn a_signature_with_another_v_is_not_used_twice() {
+    // The parity of a signature depends on its digest, so several are tried.
+    let source =
+        "pragma solidity ^0.8.0; contract A { mapping(address => uint) nonces; mapping(address => address) delegates;
+        function delegate(address to, uint nonce, uint8 v, bytes32 r, bytes32 s) external {
+            address signer = ecrecover(keccak256(abi.encode(this, to, nonce)), v, r, s);
+            require(signer != address(0) && nonce == nonces[signer]++);
+            delegates[signer] = to; } }";
+    for to in ["alice", "bob", "carol", "owner"] {
+        let valid = signed(&format!("delegate({to}, 0, VRS)"));
+        let garbled = valid.replace(" 27,", " 28,");
+        assert_eq!(reported(source, &format!("{garbled}; {valid}")), "", "{to}");
+    }
+}
+
+#[test]
 fn a_setter_with_a_price_is_for_sale_even_at_zero() {
     let board = |check: &str| {
         let source = format!(

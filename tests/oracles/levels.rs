@@ -220,6 +220,14 @@ fn a_compiler_check_needs_a_call_that_changed_its_operand() {
     let source = "contract A { bool isOpen; uint[] list; uint last; function open() external { isOpen = true; }
         function pick(uint at) external { require(isOpen); last = list[at]; } function add() external { list.push(); } }";
     check(source, "open(); pick(0)", "information[compiler-check]", "no earlier call changed the failing operand.");
+    let forwarding = "contract Logic { bool isOpen; uint[] list; uint last; function add() external { list.push(); }
+            function pick(uint at) external { require(isOpen); last = list[at]; } }
+        contract A { bool isOpen; address immutable logic = address(new Logic()); function open() external { isOpen = true; }
+            fallback() external { (bool ok, bytes memory why) = logic.delegatecall(msg.data);
+                if (!ok) assembly { revert(add(why, 32), mload(why)) } } }";
+    let selector = &alloy_primitives::keccak256("pick(uint256)").to_string()[..10];
+    let calls = format!("open(); fallback({selector}{:064x})", 3);
+    check(forwarding, &calls, "information[compiler-check]", "no earlier call changed the failing operand.");
     let source = "interface IFeed { function all() external view returns (uint[] memory); }
         contract A { IFeed feed; bool isOpen; uint last; constructor(IFeed it) { feed = it; } function open() external { isOpen = true; }
             function pick() external { require(isOpen); last = feed.all()[0]; } }";

@@ -15,7 +15,7 @@ use bellwether_evm::{
 use bellwether_source::compile::{Semantics, SourceRange};
 use bellwether_syntax::{Syntax, Tree};
 use bellwether_world::{
-    input::{Field, PropertyKind, Transaction, ValuePart},
+    input::{CallTable, Field, FunctionKind, PropertyKind, Transaction, ValuePart},
     world::is_actor,
 };
 use std::collections::BTreeSet;
@@ -214,7 +214,7 @@ fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) -> Option<boo
     }
     let call = &run.last().transaction;
     let arguments: Vec<U256> = numbers(table, call).into_iter().map(|(_, number)| number).collect();
-    if !compared.is_zero() && !arguments.contains(&compared) {
+    if !compared.is_zero() && !is_in_calldata(table, call, compared) && !arguments.contains(&compared) {
         return Some(false);
     }
     if passes_with_variable_above(lab, &scenario, variable, compared, violation) {
@@ -228,6 +228,15 @@ fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) -> Option<boo
     }
     let largest = arguments.into_iter().max()?;
     Some(passes_with_variable_above(lab, &scenario, variable, largest, violation))
+}
+
+/// Whether a word follows the selector. This also finds signed arguments, and those that a proxy's `fallback` forwards.
+fn is_in_calldata(table: &CallTable, call: &Transaction, word: U256) -> bool {
+    let calldata = call.calldata(table);
+    let is_forwarded = table.function(call.call).kind == FunctionKind::Fallback;
+    let mut words = calldata.get(4..).unwrap_or_default().chunks_exact(32).map(U256::from_be_slice);
+    // Offsets and lengths are small, and are no arguments.
+    (is_forwarded || word.bit(255)) && words.any(|other| other == word)
 }
 
 /// Whether the violation disappears once a variable exceeds a number. This is taken for granted if no word is larger.

@@ -39,6 +39,15 @@ struct Approval {
     digest: B256,
 }
 
+impl Approval {
+    /// Whether the last call recovers only other accounts from the digest, as it does after a mutation of `v`.
+    fn is_garbled_in(&self, run: &Run) -> bool {
+        let is_recovery = |call: &&CallNode| call.code == ECRECOVER && call.input.starts_with(&self.digest[..]);
+        let mut recoveries = run.calls.iter().filter(is_recovery).peekable();
+        recoveries.peek().is_some() && recoveries.all(|call| !call.output.ends_with(&self.signer[..]))
+    }
+}
+
 /// The assets that a signed call moves, and the changes to its signer's entries.
 #[derive(PartialEq)]
 struct SignedEffects {
@@ -60,6 +69,7 @@ impl SignedRun {
         for signature in lab.runner.executor.signatures() {
             approvals.push(Approval { signer: signature.signer.address, digest: signature.digest });
         }
+        approvals.retain(|approval| !approval.is_garbled_in(&run));
         if approvals.is_empty() {
             return None;
         }
