@@ -178,9 +178,9 @@ impl TracedRun<'_> {
         if changes.is_empty() {
             return None;
         }
-        let message = call_before_proxies(frame)?;
+        let (message, _) = frame.message()?;
         let outer =
-            if message.parent.is_some() { self.call(message) } else { self.headlines[write.transaction].call.clone() };
+            if is_transaction(message) { self.headlines[write.transaction].call.clone() } else { self.call(message) };
         let context = match &frame.callee {
             Callee::Code { is_entry_point: false, .. } => format!(", in `{}`, called by `{outer}`", self.call(frame)),
             _ => format!(", in `{outer}`"),
@@ -197,15 +197,11 @@ impl TracedRun<'_> {
     }
 }
 
-/// The call of an account in which a frame runs. If a proxy has only forwarded that call, it is the call of the proxy.
-fn call_before_proxies(frame: &Frame) -> Option<&Frame> {
-    let (message, call) = frame.message()?;
-    match message.parent.as_deref().and_then(Frame::message) {
-        Some((proxy, outer)) if call.kind == CallKind::Delegate && call.input == outer.input => {
-            call_before_proxies(proxy)
-        }
-        _ => Some(message),
-    }
+/// Whether a call is the transaction itself, or a proxy has only forwarded that.
+fn is_transaction(message: &Frame) -> bool {
+    let Some((caller, outer)) = message.parent.as_deref().and_then(Frame::message) else { return true };
+    let Callee::Account(call) = &message.callee else { return false };
+    call.kind == CallKind::Delegate && call.input == outer.input && is_transaction(caller)
 }
 
 /// Whether the finding's own comparison says all about a revert: it has one clause, and calls no account without code.
