@@ -161,6 +161,10 @@ const ROUTER: &str = "contract RouterProxy {
     contract Router is Initializable { address public owner; address immutable self = address(this); Router next;
         constructor() { _disableInitializers(); }
         function initialize() external reinitializer(1) { owner = msg.sender; }
+        function upgradeToAndCall(address to, bytes calldata data) external {
+            require(msg.sender == owner && address(this) != self && to.code.length > 0);
+            assembly { sstore(0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc, to) }
+            if (data.length > 0) { (bool ok,) = to.delegatecall(data); require(ok); } }
         function ping() external view { require(address(this) != self); }
         function setNext(Router router) external { require(msg.sender == owner); next = router; }
         function forward() external view { if (address(next) != address(0)) next.ping(); } }";
@@ -175,7 +179,8 @@ fn an_owner_does_not_pass_an_implementation_in_place_of_its_proxy() {
     let repository = project(ROUTER);
     let script = "import '../src/A.sol';
         contract Deploy { function run() external {
-            new RouterProxy(address(new Router()), abi.encodeCall(Router.initialize, ())); } }";
+            RouterProxy proxy = new RouterProxy(address(new Router()), abi.encodeCall(Router.initialize, ()));
+            Router(address(proxy)).upgradeToAndCall(address(new Router()), ''); } }";
     repository.write("script/Deploy.s.sol", script);
     assert_eq!(serious(&repository.run_for("fuzz --trust", 12_000)), [""; 0]);
 }

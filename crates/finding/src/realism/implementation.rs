@@ -16,6 +16,7 @@ use bellwether_source::names::is_called_initializer;
 use bellwether_world::{
     harness::{Action, Harness},
     input::{CallId, InstanceId, Origin, Sequence, Setup, SetupStep, Transaction, Value},
+    world::PROXY_SLOTS,
 };
 
 /// The selector of a function; `None` for `receive`, `fallback` and the constructor.
@@ -44,7 +45,12 @@ pub(super) fn as_dependency(case: &Case, _: &mut OracleSet) -> Option<Suspicion>
     let (last, earlier) = case.transactions().split_last()?;
     let setup_frames = case.setup().iter().flat_map(|step| &step.nodes);
     let delegations = Vec::from_iter(setup_frames.filter(|frame| frame.kind == CallKind::Delegate));
-    let is_implementation = |address: &Address| delegations.iter().any(|frame| frame.code == *address);
+    let deployed = &case.setup().last()?.after;
+    // After an upgrade without a migration, the setup has never run the proxy's current implementation.
+    let is_implementation = |address: &Address| {
+        let is_current = |proxy| Address::from_word(deployed.slot(proxy, PROXY_SLOTS[0]).into()) == *address;
+        delegations.iter().any(|frame| frame.code == *address || is_current(frame.target))
+    };
     let inner_callees = last.nodes.iter().filter(|frame| frame.depth > 0).map(|frame| frame.target);
     let implementations = Vec::from_iter(inner_callees.filter(is_implementation));
 

@@ -16,7 +16,7 @@ use bellwether_source::names::is_called_initializer;
 use bellwether_world::{
     harness::Harness,
     input::{CallId, FunctionId, FunctionKind, InstanceId, Origin, Sequence, Setup, SetupStep},
-    world::{InitializerModifier, initializer_modifier, is_first_initializer, is_initializer},
+    world::{InitializerModifier, PROXY_SLOTS, initializer_modifier, is_first_initializer, is_initializer},
 };
 
 /// The setup lacks an initializer that the planned one calls. The controls restore it.
@@ -110,7 +110,10 @@ fn before(finding: &Finding, initializer: CallId, oracles: &mut OracleSet) -> Op
         return inherits_first_initializer(harness, target).then_some(Assumption::OpenInitializer(name));
     }
     let is_proxy = instance.interface.functions.iter().any(|function| function.kind == FunctionKind::Fallback);
-    if is_proxy && traits(violation.oracle).chooses_code && !has_factory && !is_of_test {
+    let takes_proxy = || {
+        traits(violation.oracle).chooses_code || has_implementation(finding, target) && is_destroyed(finding, target)
+    };
+    if is_proxy && !has_factory && !is_of_test && takes_proxy() {
         return Some(Assumption::OpenInitializer(name));
     }
     // A factory that uses `new` leaves no implementation behind.
@@ -134,6 +137,13 @@ fn before(finding: &Finding, initializer: CallId, oracles: &mut OracleSet) -> Op
         None if is_takeover && is_open_on_implementation(finding, initializer) => Assumption::OpenInitializer(name),
         None => Assumption::Uninitialized(name),
     })
+}
+
+/// Whether the planned setup leaves an implementation in an instance's ERC-1967 slot.
+fn has_implementation(Finding { harness, sequence, .. }: &Finding, id: InstanceId) -> bool {
+    let address = harness.calls.instance(id).address;
+    let steps = Executed::planned(harness, &sequence.setup);
+    steps.last().is_some_and(|last| !last.after.slot(address, PROXY_SLOTS[0]).is_zero())
 }
 
 /// Whether an instance is only the code that a factory's proxies or clones run: a step that cannot be repeated has created it, and it
