@@ -13,7 +13,7 @@ use std::{
     path::Path,
     process::{Command, ExitCode},
 };
-use support::report::{line, say};
+use support::report::{exit_code, line, say};
 
 const USAGE: &str = "usage: cargo bench --bench findings -- EXECUTABLE FOLDER SUBCOMMAND [OPTION...]";
 
@@ -32,9 +32,7 @@ struct Finding {
 }
 
 fn main() -> ExitCode {
-    let Err(error) = run() else { return ExitCode::SUCCESS };
-    say(&format!("{error}\n{USAGE}"));
-    ExitCode::FAILURE
+    exit_code(run(), USAGE)
 }
 
 fn run() -> Result<(), Box<dyn Error>> {

@@ -23,7 +23,7 @@ use std::{fs, io, path::Path, process::ExitCode, sync::Arc};
 use support::{
     Mode, Planted,
     arguments::Arguments,
-    report::{line, say},
+    report::{exit_code, line},
     runs::Runs,
 };
 
@@ -46,9 +46,7 @@ shrink_run_limit = 0
 "#;
 
 fn main() -> ExitCode {
-    let Err(error) = run() else { return ExitCode::SUCCESS };
-    say(&format!("{error}\n{USAGE}"));
-    ExitCode::FAILURE
+    exit_code(run(), USAGE)
 }
 
 fn run() -> Result<(), String> {

@@ -18,7 +18,7 @@ use std::{
 };
 use support::{
     arguments::Arguments,
-    report::{line, say},
+    report::{exit_code, line},
 };
 
 const USAGE: &str = "usage: cargo bench --bench plants -- EXECUTABLE FOLDER [--held-out] [--only NAMES] [--seeds N] [--executions N | --seconds N]";
@@ -50,9 +50,7 @@ struct Finding {
 }
 
 fn main() -> ExitCode {
-    let Err(error) = run() else { return ExitCode::SUCCESS };
-    say(&format!("{error}\n{USAGE}"));
-    ExitCode::FAILURE
+    exit_code(run(), USAGE)
 }
 
 fn run() -> Result<(), Box<dyn Error>> {

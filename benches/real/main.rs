@@ -17,7 +17,7 @@ use std::{
 };
 use support::{
     arguments::Arguments,
-    report::{line, say},
+    report::{exit_code, line},
 };
 
 const USAGE: &str = "usage: cargo bench --bench real -- EXECUTABLE FOLDER [--held-out] [--no-rule] [--tests] [--fixed] \
@@ -75,9 +75,7 @@ struct Finding {
 }
 
 fn main() -> ExitCode {
-    let Err(error) = run() else { return ExitCode::SUCCESS };
-    say(&format!("{error}\n{USAGE}"));
-    ExitCode::FAILURE
+    exit_code(run(), USAGE)
 }
 
 fn run() -> Result<(), Box<dyn Error>> {

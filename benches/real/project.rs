@@ -1,5 +1,6 @@
 //! A project's list of bugs, and copies of the project with some of the list's lines.
 
+use crate::support::folders::copy_folder;
 use serde::Deserialize;
 use std::{cmp::Reverse, error::Error, fs, path::Path};
 
@@ -52,23 +53,6 @@ pub(super) fn stage(
         }
         lines.splice(replaced, edit.insert.as_deref());
         fs::write(path, lines.join("\n"))?;
-    }
-    Ok(())
-}
-
-fn copy_folder(from: &Path, to: &Path, is_wanted: &dyn Fn(&Path) -> bool) -> std::io::Result<()> {
-    fs::create_dir_all(to)?;
-    for entry in fs::read_dir(from)? {
-        let entry = entry?;
-        let path = entry.path();
-        if !is_wanted(&path) {
-            continue;
-        }
-        if path.is_dir() {
-            copy_folder(&path, &to.join(entry.file_name()), is_wanted)?;
-        } else if path.is_file() {
-            fs::copy(&path, to.join(entry.file_name()))?;
-        }
     }
     Ok(())
 }

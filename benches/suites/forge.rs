@@ -6,13 +6,14 @@ use crate::{
     limited,
     results::Outcome,
     set::{ForgePlan, ForgeRun, Target},
+    support::folders::copy_folder,
 };
 use serde::Deserialize;
 use serde_json::Value;
 use std::{
     collections::BTreeMap,
     error::Error,
-    fs, io,
+    io,
     path::{Path, PathBuf},
 };
 use tempfile::TempDir;
@@ -135,20 +136,7 @@ fn milliseconds(duration: &str) -> u64 {
 
 fn adapted_copy(project: &Path, run: &ForgeRun) -> io::Result<(TempDir, Entry)> {
     let copy = tempfile::tempdir()?;
-    copy_folder(project, copy.path())?;
+    copy_folder(project, copy.path(), &|_| true)?;
     let entry = adapter::write(copy.path(), run)?;
     Ok((copy, entry))
-}
-
-fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {
-    fs::create_dir_all(to)?;
-    for entry in fs::read_dir(from)? {
-        let entry = entry?;
-        if entry.path().is_dir() {
-            copy_folder(&entry.path(), &to.join(entry.file_name()))?;
-        } else {
-            fs::copy(entry.path(), to.join(entry.file_name()))?;
-        }
-    }
-    Ok(())
 }

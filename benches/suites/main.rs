@@ -21,7 +21,7 @@ use std::{
 };
 use support::{
     arguments::Arguments,
-    report::{line, say},
+    report::{exit_code, line},
 };
 
 const USAGE: &str = "usage: cargo bench --bench suites -- EXECUTABLE FOLDER [--forge PROGRAM] [--seconds N] [--seeds N] \
@@ -32,9 +32,7 @@ const USAGE: &str = "usage: cargo bench --bench suites -- EXECUTABLE FOLDER [--f
 const GRACE_SECONDS: u64 = 300;
 
 fn main() -> ExitCode {
-    let Err(error) = run() else { return ExitCode::SUCCESS };
-    say(&format!("{error}\n{USAGE}"));
-    ExitCode::FAILURE
+    exit_code(run(), USAGE)
 }
 
 fn run() -> Result<(), Box<dyn Error>> {

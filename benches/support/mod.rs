@@ -3,6 +3,7 @@
 #![allow(dead_code, reason = "each benchmark uses a part")]
 
 pub mod arguments;
+pub mod folders;
 pub mod maze;
 pub mod report;
 pub mod runs;

@@ -2,7 +2,9 @@
 
 use std::{
     collections::BTreeMap,
+    fmt::Display,
     io::Write,
+    process::ExitCode,
     sync::{
         Mutex, PoisonError,
         atomic::{AtomicUsize, Ordering},
@@ -22,6 +24,13 @@ pub fn line(text: &str) {
 /// Prints progress to standard error.
 pub fn say(text: &str) {
     let _ = writeln!(std::io::stderr(), "{text}");
+}
+
+/// Prints a benchmark's error, if it has one, with its usage.
+pub fn exit_code(result: Result<(), impl Display>, usage: &str) -> ExitCode {
+    let Err(error) = result else { return ExitCode::SUCCESS };
+    say(&format!("{error}\n{usage}"));
+    ExitCode::FAILURE
 }
 
 /// Formats a p-value.
