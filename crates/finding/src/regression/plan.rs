@@ -276,8 +276,9 @@ impl<'a> Plan<'a> {
                     Some(effects) => Observed { slots: &effects.slots, has_output: true, ..observed },
                     None => Observed { slots: &old_slot, names_accounts: true, ..observed },
                 };
-                observed.upgrade_steps =
-                    self.upgrade_steps().filter(|_| matches!(witness.proxy_fault, Some(ProxyFault::Lost { .. })));
+                if matches!(witness.proxy_fault, Some(ProxyFault::Lost { .. })) {
+                    observed.upgrade_steps = self.upgrade_steps();
+                }
                 let may_fail =
                     matches!(self.effect(), Some(Effect::FailedCheck(CheckFailure::Panic(_) | CheckFailure::BurntGas)));
                 // The rehearsal does not write the shared slot, so its call takes another path than the test's.

@@ -21,7 +21,7 @@ const ROUND_DIGITS: usize = 3;
 /// Rounding one number can free another.
 const PASSES: usize = 2;
 /// The units of a round wait, in seconds.
-const WAIT_UNITS: [u64; 3] = [86_400, 3_600, 60];
+pub(super) const WAIT_UNITS: [u64; 3] = [86_400, 3_600, 60];
 
 /// The same finding with rounder numbers; `None` if none can be rounded.
 pub(super) fn with_round_numbers(finding: &Finding) -> Option<Finding> {

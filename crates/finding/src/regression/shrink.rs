@@ -5,6 +5,7 @@ mod rehearsal;
 
 use super::{
     observed::Observed,
+    round_numbers::WAIT_UNITS,
     script::{Needs, Script, is_hard_coded, mentions, sender, transaction},
 };
 use alloy_primitives::{Address, U256};
@@ -19,8 +20,6 @@ use revm::bytecode::opcode;
 
 /// The gas after which no further step or wait is tried. It takes about a third of a second.
 const GAS_BUDGET: u64 = 150_000_000;
-/// The units to which a wait is rounded up, in seconds.
-const ROUND_WAITS: [u64; 3] = [86_400, 3_600, 60];
 
 /// What a test may leave out.
 #[derive(Debug, Clone, Copy)]
@@ -190,7 +189,7 @@ impl Shrinker<'_> {
             if setup.contains(&at) && self.attempt(|script, _| set(&mut script.steps[at], without)) {
                 continue;
             }
-            let units = ROUND_WAITS.into_iter().filter(|unit| seconds > *unit / 2);
+            let units = WAIT_UNITS.into_iter().filter(|unit| seconds > *unit / 2);
             for round in units.filter_map(|unit| seconds.checked_next_multiple_of(unit)) {
                 let rounded = |env| EnvStep { seconds: round, ..env };
                 if round == seconds || self.attempt(|script, _| set(&mut script.steps[at], rounded)) {

@@ -94,7 +94,10 @@ pub(super) fn check(
     clauses.lines[1].push(Statement::Assert(claim));
 
     let uses_result = uses(&code_of(&clauses.lines[1]), "result");
-    let result = position.function().and_then(|function| function.outputs.first()).filter(|_| uses_result);
+    let result = match position.function() {
+        Some(function) if uses_result => function.outputs.first(),
+        _ => None,
+    };
     let ending = match annotation.kind {
         // An invariant held before the call.
         Kind::Invariant(_) if replay.before.moment() == replay.after.moment() => ExpectedEnd::Any,
@@ -134,8 +137,11 @@ impl<'a> Position<'a> {
             Kind::IfUpdated(_) => broken.holds_until_the_end(replay),
             _ => false,
         };
+        if is_at_the_end {
+            let annotated_function = if annotated.is_some() { called } else { None };
+            return Ok(Self::End(annotated_function));
+        }
         match annotation.kind {
-            _ if is_at_the_end => Ok(Self::End(called.filter(|_| annotated.is_some()))),
             Kind::IfSucceeds(_) | Kind::Assert(_) if broken.reads_final_state(replay) => Ok(Self::Inside),
             _ => Err(MID_CALL),
         }
@@ -229,8 +235,9 @@ impl Clauses<'_, '_> {
         let is_exact = keyword == RevertKeyword::RevertsIff;
         let read = self.term(&if is_exact { condition.clone() } else { negated(&self.about_state(condition)) });
         let is_readable = !self.broken.is_wide && !reads_balance && !self.lines[0].is_empty();
-        let Some(Expr { code, .. }) = read.ok().filter(|_| is_readable) else {
-            return Check { ending: other_end, ..Check::default() };
+        let code = match read {
+            Ok(condition) if is_readable => condition.code,
+            _ => return Check { ending: other_end, ..Check::default() },
         };
         if is_exact {
             self.lines[1].push(Statement::Assert(Claim::True(format!("success != ({code})"))));

@@ -98,7 +98,8 @@ impl<'a> Clauses<'a, '_> {
 
     fn call_getter(&mut self, stem: &str, Reading { getter, keys, output }: &Reading<'_>) -> Result<Expr> {
         let class = Class::of(&getter.outputs[*output].ty).ok_or(HIDDEN)?;
-        let (account, signature) = (self.broken.account, getter.signature());
+        let account = self.broken.account;
+        let signature = getter.signature();
         if getter.outputs.len() == 1 {
             let call = self.writer.read((Some(account), &self.account()), &signature, keys, class);
             return Ok(self.variable(stem, call.code, class));
@@ -107,7 +108,7 @@ impl<'a> Clauses<'a, '_> {
         let arguments = Vec::from_iter(keys.iter().map(|key| key.code.as_str()));
         let key = (self.is_old, format!("{signature} {output} {arguments:?}"));
         let is_shared = self.bound.is_empty();
-        if let Some(known) = self.variables.get(&key).filter(|_| is_shared) {
+        if is_shared && let Some(known) = self.variables.get(&key) {
             return Ok(known.clone());
         }
         let name = if self.is_old { self.local(stem) } else { self.writer.local(stem) };

@@ -76,7 +76,8 @@ impl<'a> Clauses<'a, '_> {
     fn numbers_in(&mut self, entry: Entry<'a>, members: &[&str]) -> Result<Vec<Entry<'a>>> {
         match entry.ty {
             StorageType::Mapping(key_type, value_type) => {
-                let (class, slot) = (class_of(key_type)?, entry.slot.ok_or(KEYS)?);
+                let class = class_of(key_type)?;
+                let slot = entry.slot.ok_or(KEYS)?;
                 let mut numbers = Vec::new();
                 for key in self.summed_keys(slot, class) {
                     let value = entry.element(self.writer.literal(class, key), value_type, Some(entry_slot(slot, key)));
@@ -120,7 +121,9 @@ impl<'a> Clauses<'a, '_> {
         let Replay { before, after, call, harness, .. } = self.replay;
         let mut keys =
             BTreeSet::from_iter([before, after].into_iter().flat_map(|it| it.mapping_keys(self.broken.account, slot)));
-        if let (Class::Address, CallTarget::Account(_, data)) = (class, &call.target) {
+        if class == Class::Address
+            && let CallTarget::Account(_, data) = &call.target
+        {
             let is_account =
                 |word: &U256| word.bit_len() <= 160 && harness.name_of(Address::from_word((*word).into())).is_some();
             let words = data.get(4..).unwrap_or_default().chunks_exact(32).map(U256::from_be_slice);
