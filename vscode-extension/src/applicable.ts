@@ -23,10 +23,14 @@ export function whyNot(command: Command, { status, paused }: Situation): string 
       return running ? (isPaused(status, paused) ? undefined : "Fuzzing is not paused: each save is fuzzed.") : NO_SERVER;
     case "bellwether.clear":
     case "bellwether.mutateFile":
-    case "bellwether.undoAcceptance":
     case "bellwether.toggleCoverage":
     case "bellwether.showCoverage":
       return running ? undefined : NO_SERVER;
+    case "bellwether.undoAcceptance":
+      if (!running) {
+        return NO_SERVER;
+      }
+      return status.from === "server" && status.hasAcceptedBehaviour !== false ? undefined : "No behaviour is accepted, so there is nothing to undo.";
     case "bellwether.generateTests":
       if (!running) {
         return NO_SERVER;

@@ -25,6 +25,8 @@ export interface ServerStatus {
   notFuzzed?: number;
   executionsPerSecond: number;
   findings: number;
+  /** An older server does not say. */
+  hasAcceptedBehaviour?: boolean;
   tests?: TestCounts;
   targets?: Targets;
   message?: string;
@@ -52,7 +54,7 @@ export function parseServerStatus(params: unknown): ServerStatus | undefined {
   if (typeof params !== "object" || params === null) {
     return undefined;
   }
-  const { state, contracts, notFuzzed, executionsPerSecond, findings, tests, targets, message } = params as Record<string, unknown>;
+  const { state, contracts, notFuzzed, executionsPerSecond, findings, hasAcceptedBehaviour, tests, targets, message } = params as Record<string, unknown>;
   const known = STATES.find((name) => name === state);
   if (known === undefined || !isCount(contracts) || !isCount(executionsPerSecond) || !isCount(findings)) {
     return undefined;
@@ -63,6 +65,7 @@ export function parseServerStatus(params: unknown): ServerStatus | undefined {
     executionsPerSecond,
     findings,
     ...(isCount(notFuzzed) ? { notFuzzed } : {}),
+    ...(typeof hasAcceptedBehaviour === "boolean" ? { hasAcceptedBehaviour } : {}),
     ...(areTestCounts(tests) ? { tests } : {}),
     ...(areTargets(targets) ? { targets } : {}),
     ...(typeof message === "string" ? { message } : {}),

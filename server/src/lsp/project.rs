@@ -82,6 +82,7 @@ pub(super) struct FuzzedProject {
     forgets: bool,
     /// Whether the next build becomes the baseline.
     accepts: Option<bool>,
+    has_accepted_behaviour: bool,
     budget: FuzzingTime,
     /// The pause state last sent to the campaign.
     halted: Option<bool>,
@@ -156,6 +157,7 @@ impl FuzzedProject {
             asked: false,
             forgets: false,
             accepts: None,
+            has_accepted_behaviour: false,
             budget: FuzzingTime::Unlimited,
             halted: None,
             focus: None,
@@ -325,6 +327,11 @@ impl FuzzedProject {
     /// Makes the next build the baseline or, if `accepts` is false, restores the git revision as the baseline.
     pub(super) fn accept_behaviour(&mut self, accepts: bool) {
         self.accepts = Some(accepts);
+    }
+
+    /// Whether the baseline is a build that the user has accepted.
+    pub(super) fn has_accepted_behaviour(&self) -> bool {
+        self.has_accepted_behaviour
     }
 
     /// Refreshes the behaviour diff report, if a diff is running for this build.

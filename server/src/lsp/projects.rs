@@ -389,6 +389,7 @@ impl Projects {
             not_fuzzed: throughputs.iter().map(|throughput| throughput.not_fuzzed).sum(),
             executions_per_second: if state == ServerState::Fuzzing { rate } else { 0 },
             findings,
+            has_accepted_behaviour: self.iter().any(FuzzedProject::has_accepted_behaviour),
             tests: Some(self.iter().map(|project| project.results().test_counts()).sum())
                 .filter(|it| *it != TestCounts::default()),
             targets: self.target_counts(),

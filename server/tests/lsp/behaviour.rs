@@ -106,6 +106,23 @@ fn accepted_behaviour_is_the_baseline_after_a_restart_until_it_is_undone() {
 }
 
 #[test]
+fn the_status_says_whether_there_is_an_acceptance_to_undo() {
+    let project = with_uncommitted_edit();
+    let mut client = open(&project);
+    let wait_for = |client: &mut Client, is_accepted: bool| {
+        client.status_with(|status| status["hasAcceptedBehaviour"] == is_accepted, "the state of the acceptance");
+    };
+    wait_for(&mut client, false);
+    for (command, is_accepted) in [("acceptBehaviour", true), ("undoAcceptance", false), ("acceptBehaviour", true)] {
+        client.request("workspace/executeCommand", json!({ "command": format!("bellwether.{command}") }));
+        wait_for(&mut client, is_accepted);
+    }
+    git(&project, "commit -am second");
+    wait_for(&mut client, false);
+    client.shut_down_while_fuzzing();
+}
+
+#[test]
 fn a_base_that_does_not_compile_is_named_in_a_lens() {
     let project = Project::files(&[("Fees.sol", &SOURCE.replace("= to;", "= two;")), ("bellwether.toml", "")]);
     ["init", "add .", "commit -m first"].into_iter().for_each(|words| git(&project, words));

@@ -53,6 +53,8 @@ pub(crate) struct StatusParams {
     pub(crate) executions_per_second: u64,
     /// The number of findings that are shown.
     pub(crate) findings: usize,
+    /// Whether accepted behaviour is the baseline of a project.
+    pub(crate) has_accepted_behaviour: bool,
     /// The number of tests in each state, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) tests: Option<TestCounts>,
@@ -108,6 +110,7 @@ mod tests {
             not_fuzzed: 4,
             executions_per_second: 2,
             findings: 3,
+            has_accepted_behaviour: false,
             tests: None,
             targets: None,
             message: None,
@@ -196,7 +199,10 @@ mod tests {
         let json = serde_json::to_value(status(ServerState::Quiet)).unwrap();
         assert_eq!(
             json,
-            serde_json::json!({ "state": "quiet", "contracts": 1, "notFuzzed": 4, "executionsPerSecond": 2, "findings": 3 })
+            serde_json::json!({
+                "state": "quiet", "contracts": 1, "notFuzzed": 4, "executionsPerSecond": 2, "findings": 3,
+                "hasAcceptedBehaviour": false,
+            })
         );
     }
 }

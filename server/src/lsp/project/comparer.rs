@@ -68,7 +68,9 @@ impl Comparer {
         let Ok(mut job) = jobs.recv() else { return };
         loop {
             self.compare(&job);
-            let may_move = self.current != Ok(None) && matches!(self.baseline, Some((Some(_), _)));
+            // A commit also ends an acceptance that no edit has followed.
+            let depends_on_commit = self.current != Ok(None) || self.is_accepted();
+            let may_move = depends_on_commit && matches!(self.baseline, Some((Some(_), _)));
             job = match jobs.recv_timeout(if may_move { POLL } else { Duration::MAX }) {
                 Ok(next) => next,
                 Err(RecvTimeoutError::Timeout) => Job { rebased: false, accept: None, ..job },
@@ -84,7 +86,11 @@ impl Comparer {
     }
 
     fn compare(&mut self, job: &Job) {
+        let was_accepted = self.is_accepted();
         let started = catch_unwind(AssertUnwindSafe(|| self.restart(job)));
+        if self.is_accepted() != was_accepted {
+            self.events.emit(ProjectEvent::Accepted(!was_accepted));
+        }
         let started = started.unwrap_or_else(|_| Err(anyhow!("internal error; see the log")));
         let now = started.map_err(|error| format!("{error:#}"));
         if now != self.current
@@ -100,6 +106,10 @@ impl Comparer {
             self.events.emit(ProjectEvent::Comparing { build: job.build.id.clone(), baseline: name });
         }
         self.current = now;
+    }
+
+    fn is_accepted(&self) -> bool {
+        self.baseline.as_ref().is_some_and(|(_, baseline)| baseline.name == ACCEPTED)
     }
 
     /// Starts a comparison unless an up-to-date one is running. Returns the baseline build's id; `None` if nothing was

@@ -23,6 +23,8 @@ pub(crate) enum ProjectEvent {
     Compiler(CompilerEvent),
     /// The build with id `build` is compared with the named `baseline`; `None` means no comparison.
     Comparing { build: String, baseline: Option<String> },
+    /// The baseline has become a build that the user accepted, or no longer is one.
+    Accepted(bool),
     /// The comparison found or shrank a change.
     BehaviourChanged,
     /// A request for mutation testing has ended.

@@ -50,6 +50,10 @@ impl FuzzedProject {
                     self.update_behaviour();
                 }
             }
+            ProjectEvent::Accepted(is_accepted) => {
+                self.has_accepted_behaviour = is_accepted;
+                return false;
+            }
             ProjectEvent::BehaviourChanged => self.update_behaviour(),
             ProjectEvent::Mutated(mutated) if mutated.is_current() => {
                 self.mutation.finish();
