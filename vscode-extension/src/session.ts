@@ -3,7 +3,7 @@
 
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { createInterface } from "node:readline";
-import { Uri, window, workspace, type DebugConfiguration, type Diagnostic, type LogOutputChannel } from "vscode";
+import { commands, Uri, window, workspace, type CodeAction as EditorAction, type DebugConfiguration, type Diagnostic, type LogOutputChannel } from "vscode";
 import {
   CloseAction,
   CodeActionKind,
@@ -22,6 +22,7 @@ import {
   type Middleware,
   type RegistrationData,
 } from "vscode-languageclient/node";
+import { BoundCommands } from "./boundCommands";
 import { isServerCommand, type ServerCommand } from "./commands";
 import { CompilerErrors } from "./compilerErrors";
 import { COVERAGE, parseFileCoverage, type FileCoverage } from "./coverage";
@@ -78,8 +79,8 @@ class QuietClient extends LanguageClient {
     if ("register" in feature && feature.registrationType.method === ExecuteCommandRequest.method) {
       const register = feature.register.bind(feature) as (data: RegistrationData<ExecuteCommandRegistrationOptions>) => void;
       feature.register = (data: RegistrationData<ExecuteCommandRegistrationOptions>) => {
-        const commands = data.registerOptions.commands.filter((command) => !isServerCommand(command));
-        register({ ...data, registerOptions: { ...data.registerOptions, commands } });
+        const others = data.registerOptions.commands.filter((command) => !isServerCommand(command));
+        register({ ...data, registerOptions: { ...data.registerOptions, commands: others } });
       };
     }
     super.registerFeature(feature);
@@ -93,6 +94,7 @@ export class Session {
   readonly #process: ChildProcessWithoutNullStreams;
   readonly #client: LanguageClient;
   readonly #compilerErrors = new CompilerErrors();
+  readonly #boundCommands = new BoundCommands(commands);
   /** Settles with the reason when there is no process any more. */
   readonly #gone: Promise<string>;
   /** Set while the server is asked to go: the language client calls itself stopped before it has asked. */
@@ -153,6 +155,7 @@ export class Session {
     this.ended = down.then(async () => {
       listener.dispose();
       this.#compilerErrors.dispose();
+      this.#boundCommands.dispose();
       return { why: await this.#reap(), ranForMs: Date.now() - startedAt };
     });
     // Why it failed is in the output, and the state says that it did.
@@ -324,6 +327,11 @@ export class Session {
       middleware: {
         workspace: this.#configurationMiddleware(),
         handleDiagnostics: (uri, diagnostics, next) => this.#compilerErrors.handle(uri, diagnostics, next),
+        provideCodeActions: async (document, range, context, token, next) => {
+          const actions = await next(document, range, context, token);
+          return actions?.map((action) => (Command.is(action) ? this.#boundCommands.bind(action) : this.#withBoundCommand(action)));
+        },
+        resolveCodeAction: async (action, token, next) => this.#withBoundCommand((await next(action, token)) ?? action),
       },
       outputChannel: output,
       traceOutputChannel: trace,
@@ -335,6 +343,14 @@ export class Session {
         closed: () => ({ action: CloseAction.DoNotRestart, handled: true, message: "The connection to the server was closed." }),
       },
     };
+  }
+
+  /** Changes the action itself, since the language client resolves only its own objects. */
+  #withBoundCommand(action: EditorAction): EditorAction {
+    if (action.command !== undefined) {
+      action.command = this.#boundCommands.bind(action.command);
+    }
+    return action;
   }
 
   /** Makes the pushed and the pulled configuration the same as the one in `initializationOptions`. */
