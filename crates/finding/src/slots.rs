@@ -56,6 +56,12 @@ impl<'a> Slots<'a> {
         self.values_in(slot).into_iter().map(decode).collect()
     }
 
+    /// The names of the variables in a slot that have none of these bits.
+    pub(crate) fn names_outside(&self, slot: U256, mask: U256) -> Vec<String> {
+        let outside = self.values_in(slot).into_iter().filter(|value| value.read(mask).is_zero());
+        outside.map(|value| self.name_of(&value)).collect()
+    }
+
     /// The name and the value of a slot that no variable declares.
     fn undeclared(&self, slot: U256, word: U256) -> (String, String) {
         match PROXY_SLOTS.iter().zip(["implementation", "admin", "beacon"]).find(|(known, _)| **known == slot) {

@@ -1,9 +1,9 @@
 //! A [`Failure`] is the step at which the last transaction of a trace went wrong, with the condition that decided it and the writes
 //! that this condition has read.
 
-use crate::model::{Callee, Decision, Event, Frame, Position, SourceStep, SourceTrace, StepKind, WriteId};
+use crate::model::{Callee, Decision, Event, Frame, Input, Position, SourceStep, SourceTrace, StepKind, latest_first};
 use alloy_primitives::Address;
-use bellwether_source::compile::SourceRange;
+use bellwether_source::{compile::SourceRange, spec::AnnotationId};
 use std::{collections::VecDeque, ptr};
 
 #[derive(Debug, Clone)]
@@ -15,7 +15,7 @@ pub struct Failure {
     /// The account without code that the step has called.
     pub missing_code: Option<Address>,
     /// The writes whose values led to it, the latest first.
-    pub inputs: Vec<WriteId>,
+    pub inputs: Vec<Input>,
 }
 
 impl SourceTrace {
@@ -55,14 +55,15 @@ impl SourceTrace {
     }
 
     /// The last run of a check in the last transaction, which does not revert: an annotation, a property that returns false, or an
-    /// assertion that sets a flag.
-    pub fn failed_check(&self, (source, span): SourceRange) -> Option<Failure> {
+    /// assertion that sets a flag. The transaction may also break other annotations than this one.
+    pub fn failed_check(&self, (source, span): SourceRange, annotation: Option<AnnotationId>) -> Option<Failure> {
         let transaction = self.transactions.len().checked_sub(1)?;
         let traced = &self.transactions[transaction];
         let overlaps = |step: &SourceStep| step.range.is_some_and(|(file, own)| file == source && own.overlaps(span));
         let checked = traced.steps.iter().rposition(overlaps);
         let step = checked.or_else(|| traced.steps.iter().rposition(|step| step.range.is_some()))?;
-        let mut inputs = traced.annotation_inputs.clone();
+        let of_annotation = traced.annotation_inputs.iter().filter(|(id, _)| Some(*id) == annotation);
+        let mut inputs = latest_first(of_annotation.map(|(_, input)| *input).collect());
         if inputs.is_empty() && checked.is_some() {
             inputs = inputs_of_statement(&traced.steps, step);
         }
@@ -123,22 +124,16 @@ fn as_decision(event: &Event) -> Option<&Decision> {
     if let Event::Decided(decision) = event { Some(decision) } else { None }
 }
 
-fn inputs_of(decision: &Decision) -> Vec<WriteId> {
+fn inputs_of(decision: &Decision) -> Vec<Input> {
     latest_first(decision.clauses.iter().flat_map(|clause| clause.inputs.iter().copied()).collect())
 }
 
 /// The writes that the conditions in a statement, and in the functions that it calls, have read.
-fn inputs_of_statement(steps: &VecDeque<SourceStep>, last: usize) -> Vec<WriteId> {
+fn inputs_of_statement(steps: &VecDeque<SourceStep>, last: usize) -> Vec<Input> {
     let frame = &steps[last].frame;
     let is_start = |step: &SourceStep| ptr::eq(&*step.frame, &**frame) && step.kind == StepKind::Statement;
     let first = steps.range(..=last).rposition(is_start).unwrap_or(0);
     let message = message_of(&steps[last]).map(ptr::from_ref);
     let own = steps.range(first..=last).filter(|step| message_of(step).map(ptr::from_ref) == message);
     latest_first(own.flat_map(|step| &step.events).filter_map(as_decision).flat_map(inputs_of).collect())
-}
-
-pub(crate) fn latest_first(mut writes: Vec<WriteId>) -> Vec<WriteId> {
-    writes.sort_unstable_by(|one, other| other.cmp(one));
-    writes.dedup();
-    writes
 }

@@ -20,8 +20,8 @@ pub use self::{
     definition::{Definition, DefinitionKind},
     failure::Failure,
     model::{
-        Callee, Clause, Decision, Ending, Event, Frame, Position, SourceStep, SourceTrace, StepKind, TracedTransaction,
-        Write, WriteId,
+        Callee, Clause, Decision, Ending, Event, Frame, Input, Position, SourceStep, SourceTrace, StepKind,
+        TracedTransaction, Write, WriteId,
     },
     paused::Paused,
     replay::{DebugBuild, Replay},

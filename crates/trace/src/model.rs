@@ -3,8 +3,12 @@
 use crate::{definition::Definition, value::Value};
 use alloy_primitives::{Address, Bytes, LogData, U256};
 use bellwether_evm::evm::{CallNode, Operator, Preimage, Snapshot};
-use bellwether_source::compile::{Build, ContractId, SourceRange};
+use bellwether_source::{
+    compile::{Build, ContractId, SourceRange},
+    spec::AnnotationId,
+};
 use std::{
+    cmp::Reverse,
     collections::VecDeque,
     sync::{Arc, OnceLock},
 };
@@ -30,8 +34,8 @@ pub struct TracedTransaction {
     /// The number of steps that are lost.
     pub omitted: usize,
     pub before: Snapshot,
-    /// The writes that a broken annotation has read, the latest first.
-    pub(crate) annotation_inputs: Vec<WriteId>,
+    /// The writes that each broken annotation has read.
+    pub(crate) annotation_inputs: Vec<(AnnotationId, Input)>,
 }
 
 /// The index of a transaction, and of a step among those that it has kept.
@@ -99,7 +103,7 @@ pub struct Ending {
     /// The values that a function has returned, if they are known.
     pub returned: Vec<Value>,
     /// The writes that the output depends on, or else the last branch before a revert. The latest comes first.
-    pub(crate) inputs: Vec<WriteId>,
+    pub(crate) inputs: Vec<Input>,
 }
 
 #[derive(Debug)]
@@ -126,7 +130,7 @@ pub enum Event {
     /// An account that the statement calls, or whose code size it checks, has no code.
     NoCode {
         address: Address,
-        inputs: Vec<WriteId>,
+        inputs: Vec<Input>,
     },
 }
 
@@ -151,11 +155,40 @@ pub struct Clause {
     /// The instruction that compared, and its operands from the top of the stack.
     pub compared: Option<(Operator, [U256; 2])>,
     /// The writes that its value depends on, the latest first.
-    pub(crate) inputs: Vec<WriteId>,
+    pub(crate) inputs: Vec<Input>,
 }
 
 /// An index into [`SourceTrace::writes`].
 pub type WriteId = usize;
+
+/// A write that a value depends on. A write may change several variables in one slot, and the value may use only some of them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Input {
+    pub write: WriteId,
+    /// A bit for each byte of the slot that was used, the lowest byte first.
+    pub(crate) bytes: u32,
+}
+
+impl Input {
+    /// The bits of the slot that were used.
+    pub fn mask(self) -> U256 {
+        let bytes: [u8; 32] = std::array::from_fn(|index| if self.bytes >> index & 1 == 1 { u8::MAX } else { 0 });
+        U256::from_le_bytes(bytes)
+    }
+}
+
+/// One input for each write, the latest first.
+pub(crate) fn latest_first(mut inputs: Vec<Input>) -> Vec<Input> {
+    inputs.sort_unstable_by_key(|input| Reverse(input.write));
+    inputs.dedup_by(|next, kept| {
+        let is_same = next.write == kept.write;
+        if is_same {
+            kept.bytes |= next.bytes;
+        }
+        is_same
+    });
+    inputs
+}
 
 #[derive(Debug)]
 pub struct Write {

@@ -64,6 +64,11 @@ impl MachineState<'_> {
         self.machine.chain.recorder.is_in_fork()
     }
 
+    /// The number of storage reads that the transaction's observation has so far.
+    pub fn read_count(&self) -> usize {
+        self.machine.chain.recorder.observation.reads.len()
+    }
+
     /// The value of a storage slot. `None` if it is in a forked chain's storage, and has not been loaded.
     pub fn slot(&self, address: Address, slot: U256) -> Option<U256> {
         let journal = &self.machine.journaled_state;

@@ -8,7 +8,7 @@ use crate::{model::Finding, story::sender, trace_values::CauseLine};
 use bellwether_evm::evm::CallKind;
 use bellwether_oracle::oracle::traits;
 use bellwether_source::compile::{Source, SourceRange};
-use bellwether_trace::{Callee, Failure, Frame, Replay, Write};
+use bellwether_trace::{Callee, Failure, Frame, Input, Replay, Write};
 use bellwether_world::{harness::Harness, input::Sequence};
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -38,7 +38,7 @@ impl RevertCause {
             let given_zero = run.headlines[write.transaction].call.contains("address(0)");
             !run.trace.transactions[write.transaction].is_setup && write.old != Some(write.new) && !given_zero
         };
-        let last_write = failure.inputs.first().map(|id| &run.trace.writes[*id]);
+        let last_write = failure.inputs.first().map(|input| &run.trace.writes[input.write]);
         Self {
             lines: run.cause(&failure),
             is_past_guards: failure.decision.is_none() && !is_explicit,
@@ -64,7 +64,8 @@ impl Finding {
         let (source, span) = self.failing_check().unwrap_or((self.violation.place.source, self.violation.place.span));
         let source = run.trace.build.source_at(&self.harness.build.source(source).path);
         let revert = run.trace.revert_in(run.headlines.len().checked_sub(1)?);
-        revert.or_else(|| run.trace.failed_check((source?, span)))
+        let annotation = self.witness.annotation.as_ref().map(|broken| broken.id);
+        revert.or_else(|| run.trace.failed_check((source?, span), annotation))
     }
 
     fn trace_cause(&self) -> Option<Vec<CauseLine>> {
@@ -77,7 +78,9 @@ impl Finding {
         let mut failure = self.failure_in(&run)?;
         // The turning point has been proved by a replay without that write, so it comes first.
         if let Some(proved) = self.turning_point.as_ref().and_then(|point| point.write) {
-            failure.inputs.sort_by_key(|id| !run.trace.writes[*id].range.is_some_and(|at| contains(at, proved)));
+            failure
+                .inputs
+                .sort_by_key(|input| !run.trace.writes[input.write].range.is_some_and(|at| contains(at, proved)));
         }
         // A test goes on after an assertion that only sets a flag, so its trace has no revert.
         let flagged = if failure.is_revert { None } else { self.failing_check() };
@@ -100,13 +103,15 @@ impl TracedRun<'_> {
     /// Where a run fails, and then the writes that led to it.
     pub fn cause(&self, failure: &Failure) -> Vec<CauseLine> {
         let mut lines = self.failure_lines(failure);
-        let writes = Vec::from_iter(failure.inputs.iter().map(|id| &self.trace.writes[*id]));
-        let is_of_setup = |write: &Write| self.trace.transactions[write.transaction].is_setup;
-        let has_later = writes.iter().any(|write| !is_of_setup(write));
+        let is_of_setup = |input: &Input| self.trace.transactions[self.trace.writes[input.write].transaction].is_setup;
+        let has_later = !failure.inputs.iter().all(is_of_setup);
+        let inputs = failure.inputs.iter().filter(|input| !(has_later && is_of_setup(input)));
         let mut seen = BTreeSet::new();
-        let writes = writes.into_iter().filter(|write| !(has_later && is_of_setup(write)));
-        let writes = writes.filter(|write| seen.insert((write.address, write.slot, write.range)));
-        lines.extend(writes.filter_map(|write| self.write_line(write)).take(MAX_WRITES));
+        let inputs = inputs.filter(|input| {
+            let write = &self.trace.writes[input.write];
+            seen.insert((write.address, write.slot, input.mask(), write.range))
+        });
+        lines.extend(inputs.filter_map(|input| self.write_line(*input)).take(MAX_WRITES));
         lines
     }
 
@@ -165,16 +170,19 @@ impl TracedRun<'_> {
     }
 
     /// The line of production code that has made a write, or that has called the dependency or the mock which made it.
-    fn write_line(&self, write: &Write) -> Option<CauseLine> {
+    fn write_line(&self, input: Input) -> Option<CauseLine> {
+        let write = &self.trace.writes[input.write];
         let all = || sites(&write.frame, write.range);
         let of_production = all().find(|(site, _)| !self.source(*site).foreign);
         let (site, frame) = of_production
             .or_else(|| all().find(|(site, _)| !is_installed(self.source(*site))))
             .or_else(|| all().next())?;
-        let changes = self.changes(write.transaction, &write.frame, (write.address, write.slot), write.old, write.new);
-        let verb = if write.old == Some(write.new) { "was set to" } else { "became" };
-        let changes =
-            Vec::from_iter(changes.iter().take(2).map(|change| format!("`{}` {verb} {}", change.name, change.after)));
+        let mut changes = Vec::new();
+        for change in self.used_changes(input).iter().take(2) {
+            let is_unchanged = write.old.is_some_and(|old| ((old ^ write.new) & input.mask()).is_zero());
+            let verb = if is_unchanged { "was set to" } else { "became" };
+            changes.push(format!("`{}` {verb} {}", change.name, change.after));
+        }
         if changes.is_empty() {
             return None;
         }

@@ -10,7 +10,7 @@ use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Outcome, Status, cheatcode_with_secrets};
 use bellwether_oracle::witness::operands::operands;
 use bellwether_source::compile::SourceRange;
-use bellwether_trace::{Callee, Clause, Decision, DefinitionKind, Frame, Value};
+use bellwether_trace::{Callee, Clause, Decision, DefinitionKind, Frame, Input, Value, Write};
 use bellwether_world::input::{
     brief::short,
     print::{amount, on_one_line},
@@ -90,6 +90,21 @@ impl TracedRun<'_> {
             slots.held(slot, new).into_iter().map(|(name, value)| (name, value.clone(), value)).collect()
         });
         changes.into_iter().flatten().map(|(name, before, after)| Change { name, before, after }).collect()
+    }
+
+    /// The variables of a write that an input has used: those that the write changes, or else those that it sets to their old value.
+    pub(super) fn used_changes(&self, input: Input) -> Vec<Change> {
+        let Write { address, slot, old, new, ref frame, transaction, .. } = self.trace.writes[input.write];
+        let unused =
+            self.with_slots(frame, address, |slots| slots.names_outside(slot, input.mask())).unwrap_or_default();
+        for old in [old, Some(new)] {
+            let mut changes = self.changes(transaction, frame, (address, slot), old, new);
+            changes.retain(|change| !unused.contains(&change.name));
+            if !changes.is_empty() {
+                return changes;
+            }
+        }
+        Vec::new()
     }
 
     /// The variables in a slot with their values: `total is 5, open is true`.

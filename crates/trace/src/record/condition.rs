@@ -210,7 +210,7 @@ impl Evaluation {
         formula.explain(holds, &self.runs, &mut deciding);
         let clause = |(index, holds): (usize, bool)| {
             let run = &self.runs[index];
-            Clause { range: (*source, clauses[index]), holds, compared: run.compared, inputs: run.origins.writes() }
+            Clause { range: (*source, clauses[index]), holds, compared: run.compared, inputs: run.origins.inputs() }
         };
         Decision {
             statement: (*source, branch.span),

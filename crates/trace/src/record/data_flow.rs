@@ -1,7 +1,7 @@
 //! [`DataFlow`] follows stored values through the stack, memory and calls of one frame, so that a condition knows the writes that it
 //! depends on. It follows data only, and not the branches that led to a value.
 
-use crate::model::WriteId;
+use crate::model::{Input, WriteId, latest_first};
 use alloy_primitives::U256;
 use bellwether_evm::evm::MachineState;
 use revm::bytecode::{OpCode, opcode};
@@ -18,8 +18,26 @@ pub(super) struct Origin {
     /// `None` for storage that no traced step has written.
     pub(super) write: Option<WriteId>,
     pub(super) bytes: u32,
+    /// The bytes of the write's slot that they come from.
+    slot_bytes: u32,
     /// Whether the bytes were only masked and shifted, as when a variable is taken from a packed slot.
     pub(super) is_copy: bool,
+}
+
+impl Origin {
+    /// Some bytes of a word in storage.
+    pub(super) fn stored(write: Option<WriteId>, bytes: u32) -> Self {
+        Self { write, bytes, slot_bytes: bytes, is_copy: true }
+    }
+
+    /// What is left once the word's other bytes are cleared.
+    fn masked(self, kept: u32) -> Self {
+        let bytes = self.bytes & kept;
+        let distance = self.slot_bytes.trailing_zeros().wrapping_sub(self.bytes.trailing_zeros());
+        let is_only_shifted = self.is_copy && self.bytes.rotate_left(distance) == self.slot_bytes;
+        let slot_bytes = if is_only_shifted { bytes.rotate_left(distance) } else { self.slot_bytes };
+        Self { bytes, slot_bytes, ..self }
+    }
 }
 
 /// The origins of a word, the latest first.
@@ -34,6 +52,7 @@ impl FromIterator<Origin> for Origins {
             let is_same = (next.write, next.is_copy) == (kept.write, kept.is_copy);
             if is_same {
                 kept.bytes |= next.bytes;
+                kept.slot_bytes |= next.slot_bytes;
             }
             is_same
         });
@@ -47,10 +66,9 @@ impl Origins {
         self.0.iter().flat_map(|origins| origins.iter().copied())
     }
 
-    pub(super) fn writes(&self) -> Vec<WriteId> {
-        let mut writes = Vec::from_iter(self.iter().filter_map(|origin| origin.write));
-        writes.dedup();
-        writes
+    pub(super) fn inputs(&self) -> Vec<Input> {
+        let inputs = self.iter().filter_map(|origin| Some(Input { write: origin.write?, bytes: origin.slot_bytes }));
+        latest_first(inputs.collect())
     }
 
     /// The origins of a value that is computed from some words.
@@ -63,8 +81,18 @@ impl Origins {
         self.0.is_none()
     }
 
-    fn with_bytes(&self, change: impl Fn(u32) -> u32) -> Self {
-        self.iter().map(|origin| Origin { bytes: change(origin.bytes), ..origin }).collect()
+    fn masked(&self, kept: u32) -> Self {
+        self.iter().map(|origin| origin.masked(kept)).collect()
+    }
+
+    fn shifted_right(&self, bytes: usize) -> Self {
+        let remaining = self.iter().map(|origin| origin.masked(ALL_BYTES << bytes));
+        remaining.map(|origin| Origin { bytes: origin.bytes >> bytes, ..origin }).collect()
+    }
+
+    fn shifted_left(&self, bytes: usize) -> Self {
+        let remaining = self.iter().map(|origin| origin.masked(ALL_BYTES >> bytes));
+        remaining.map(|origin| Origin { bytes: origin.bytes << bytes, ..origin }).collect()
     }
 }
 
@@ -105,6 +133,20 @@ impl DataFlow {
 
     pub(super) fn peek(&self, depth: usize) -> Origins {
         self.stack.iter().nth_back(depth).cloned().unwrap_or_default()
+    }
+
+    pub(super) fn stack(&self) -> &[Origins] {
+        &self.stack
+    }
+
+    /// The operands whose values the instruction that is about to run uses. It has none if it only moves, drops or unpacks words.
+    pub(super) fn used_operands(&self, state: &MachineState<'_>) -> &[Origins] {
+        let count = match state.opcode() {
+            opcode::POP | opcode::DUP1..=opcode::SWAP16 => 0,
+            opcode::ADD..=opcode::SAR if self.copied(state).is_some() => 0,
+            other => OpCode::info_by_op(other).map_or(0, |info| usize::from(info.inputs())),
+        };
+        &self.stack[self.stack.len().saturating_sub(count)..]
     }
 
     pub(super) fn set_top(&mut self, origins: Origins) {
@@ -197,17 +239,13 @@ impl DataFlow {
         let power_of_256 = || whole_bytes(constant.is_power_of_two().then(|| constant.trailing_zeros())?);
         let is_shifted = top.is_empty();
         match state.opcode() {
-            opcode::AND => Some(stored.with_bytes(|bytes| bytes & nonzero_bytes(constant))),
-            opcode::SHR if is_shifted => {
-                whole_bytes(constant.saturating_to()).map(|by| stored.with_bytes(|bytes| bytes >> by))
-            }
-            opcode::SHL if is_shifted => {
-                whole_bytes(constant.saturating_to()).map(|by| stored.with_bytes(|bytes| bytes << by))
-            }
-            opcode::DIV if !is_shifted => power_of_256().map(|by| stored.with_bytes(|bytes| bytes >> by)),
-            opcode::MUL => power_of_256().map(|by| stored.with_bytes(|bytes| bytes << by)),
+            opcode::AND => Some(stored.masked(nonzero_bytes(constant))),
+            opcode::SHR if is_shifted => whole_bytes(constant.saturating_to()).map(|by| stored.shifted_right(by)),
+            opcode::SHL if is_shifted => whole_bytes(constant.saturating_to()).map(|by| stored.shifted_left(by)),
+            opcode::DIV if !is_shifted => power_of_256().map(|by| stored.shifted_right(by)),
+            opcode::MUL => power_of_256().map(|by| stored.shifted_left(by)),
             opcode::SIGNEXTEND if is_shifted && constant < U256::from(32) => {
-                Some(stored.with_bytes(|bytes| bytes & (ALL_BYTES >> (31 - constant.to::<u32>()))))
+                Some(stored.masked(ALL_BYTES >> (31 - constant.to::<u32>())))
             }
             _ => None,
         }

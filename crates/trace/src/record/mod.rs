@@ -1,5 +1,6 @@
 //! Turns the instructions of a run into the steps of a trace.
 
+mod annotation_reads;
 mod call_stack;
 mod condition;
 mod data_flow;

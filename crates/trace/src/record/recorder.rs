@@ -1,6 +1,7 @@
 //! The [`Recorder`] watches the EVM, and builds a trace or pauses at one of its steps.
 
 use super::{
+    annotation_reads::AnnotationReads,
     call_stack::CallStack,
     data_flow::{DataFlow, Origins},
     locations::Locations,
@@ -9,7 +10,6 @@ use super::{
 };
 use crate::{
     data::bytes_at,
-    failure::latest_first,
     model::{Callee, Ending, Event, Frame, SourceTrace, StepKind, TracedTransaction, Write},
     paused::{Paused, PausedCall},
 };
@@ -39,6 +39,7 @@ pub(crate) struct Recorder {
     pub(crate) is_recording: bool,
     locations: Locations,
     writers: Writers,
+    annotation_reads: AnnotationReads,
     calls: Vec<OpenCall>,
     steps: Steps,
     /// The finished transactions, each with the size of its steps.
@@ -84,6 +85,7 @@ impl Recorder {
             programs,
             is_recording: true,
             writers: Writers::default(),
+            annotation_reads: AnnotationReads::default(),
             calls: Vec::new(),
             steps: Steps::default(),
             transactions: Vec::new(),
@@ -101,9 +103,8 @@ impl Recorder {
         self.writers.commit();
         let mut annotation_inputs = Vec::new();
         for check in step.executor.checks() {
-            let CheckResult::Broken { reads, .. } = &check.result else { continue };
-            for read in step.executor.observation().reads.get(reads.clone()).unwrap_or_default() {
-                annotation_inputs.extend(self.writers.of_slot((read.address, read.slot)).writes());
+            if let CheckResult::Broken { reads, .. } = &check.result {
+                annotation_inputs.extend(self.annotation_reads.inputs(reads).map(|input| (check.id, input)));
             }
         }
 
@@ -123,7 +124,7 @@ impl Recorder {
             steps: steps.list,
             omitted: steps.omitted,
             before: step.before.clone(),
-            annotation_inputs: latest_first(annotation_inputs),
+            annotation_inputs,
         };
         self.transactions.push((traced, size));
     }
@@ -171,7 +172,7 @@ impl Recorder {
                 self.steps.add(Event::Read { address, slot, word });
             }
             Some(Awaited::CodeSize(address, origins)) if word.is_zero() => {
-                self.steps.add(Event::NoCode { address, inputs: origins.writes() });
+                self.steps.add(Event::NoCode { address, inputs: origins.inputs() });
             }
             _ => {}
         }
@@ -236,6 +237,7 @@ impl Tracer for Recorder {
         self.calls.clear();
         self.steps = Steps::default();
         self.writers.discard();
+        self.annotation_reads = AnnotationReads::default();
         if let Some(pause) = &mut self.pause {
             pause.callers.clear();
             pause.reached = None;
@@ -294,14 +296,14 @@ impl Tracer for Recorder {
             (true, true) => Origins::of_result(call.flow.outgoing.values()),
             (true, false) => call.flow.last_branch.clone(),
         };
-        let ending = Ending { success, output: cut_off(output), returned: Vec::new(), inputs: inputs.writes() };
+        let ending = Ending { success, output: cut_off(output), returned: Vec::new(), inputs: inputs.inputs() };
         call.frame.ending.get_or_init(|| ending);
 
         let Some(caller) = self.calls.last_mut() else { return };
         let (frame, range) = caller.top();
         self.steps.push(StepKind::Resumed, frame.clone(), range);
         if let Some(address) = call.codeless_callee().filter(|_| success && output.is_empty()) {
-            self.steps.add(Event::NoCode { address, inputs: caller.flow.callee.writes() });
+            self.steps.add(Event::NoCode { address, inputs: caller.flow.callee.inputs() });
         }
         caller.flow.receive(call.flow.outgoing);
     }
@@ -310,8 +312,11 @@ impl Tracer for Recorder {
         if state.opcode() == opcode::KECCAK256 {
             self.record_hash(state);
         }
-        if !self.is_active() || state.is_in_annotation() {
+        if !self.is_active() {
             return;
+        }
+        if state.is_in_annotation() {
+            return self.annotation_reads.step(state, &self.writers);
         }
         let Some(call) = self.calls.last_mut() else { return };
         call.has_run = true;

@@ -25,12 +25,8 @@ impl Writers {
     pub(super) fn of_load(&self, slot: Slot, word: U256) -> Origins {
         match self.slots.get(&slot) {
             Some((stored, origins)) if *stored == word => origins.clone(),
-            _ => Origins::from_iter([Origin { write: None, bytes: ALL_BYTES, is_copy: true }]),
+            _ => Origins::from_iter([Origin::stored(None, ALL_BYTES)]),
         }
-    }
-
-    pub(super) fn of_slot(&self, slot: Slot) -> Origins {
-        self.slots.get(&slot).map(|(_, origins)| origins.clone()).unwrap_or_default()
     }
 
     /// Records a write of a word with these origins. The bytes that it only copies from the same slot keep their writers.
@@ -43,9 +39,9 @@ impl Writers {
         let changed = write.old.map_or(ALL_BYTES, |old| nonzero_bytes(old ^ write.new));
         let is_of_slot = |id: usize| (self.writes[id].address, self.writes[id].slot) == slot;
         let copies = word.iter().filter(|origin| origin.is_copy && origin.write.is_none_or(is_of_slot));
-        let mut origins = Vec::from_iter(copies.map(|origin| Origin { bytes: origin.bytes & !changed, ..origin }));
+        let mut origins = Vec::from_iter(copies.map(|origin| Origin::stored(origin.write, origin.bytes & !changed)));
         let kept = origins.iter().fold(0, |bytes, origin| bytes | origin.bytes);
-        origins.push(Origin { write: Some(self.writes.len()), bytes: !kept, is_copy: true });
+        origins.push(Origin::stored(Some(self.writes.len()), !kept));
 
         let earlier = self.slots.insert(slot, (write.new, origins.into_iter().collect()));
         self.journal.push((slot, earlier));

@@ -311,3 +311,35 @@ contract KilnTest {
     let stack = call_stack(&mut adapter);
     assert!(stack.contains("test_limit() → revert TooHot(900), but the test expects revert TooHot(950)"), "{stack}");
 }
+
+#[test]
+fn a_cause_names_only_the_members_of_a_slot_that_its_check_reads() {
+    const LOCKS: &str = "pragma solidity ^0.8.20;
+/// #invariant sum(locks.amount) == 0;
+/// #invariant locks[1].end == 0;
+contract Locks {
+    struct Lock { uint64 start; uint64 amount; uint64 end; }
+    mapping(uint256 => Lock) locks;
+    function lock() external { locks[1] = Lock(3, 5, 7); }
+}
+contract Single {
+    struct Lock { uint64 start; uint64 end; uint64 amount; }
+    Lock single;
+    function lock() external { single = Lock(3, 7, 5); }
+    function check() external view { assert(single.amount == 0); }
+}
+";
+    // The optimizer writes all members at once.
+    for settings in ["", "optimizer = true", "optimizer = true\nvia_ir = true"] {
+        let configuration = format!("[profile.default]\n{settings}");
+        let project = Project::files(&[("foundry.toml", &configuration), ("src/Locks.sol", LOCKS)]);
+        let report = run(&project, "fuzz --seed=1 --workers=1 --executions=500");
+        let writes = report.lines().filter(|line| line.contains(" became ") || line.contains(" was set to "));
+        let expected = [
+            "= locks[1].amount became 5 at src/Locks.sol:7, in lock()",
+            "= locks[1].end became 7 at src/Locks.sol:7, in lock()",
+            "= single.amount became 5 at src/Locks.sol:12, in lock()",
+        ];
+        assert_eq!(Vec::from_iter(writes.map(str::trim)), expected, "{report}");
+    }
+}
