@@ -130,6 +130,8 @@ impl Replayed {
         };
         let contract = saved.contract(&build).map_err(is_gone)?;
         let suite = saved.suite(&build).map_err(is_gone)?;
+        // The finding may be the failure of a test contract's setup.
+        build.record_known_setup(contract);
         let programs = Arc::new(Programs::of(&build));
         if let Some(recording) = saved.flipped_in() {
             let harness =

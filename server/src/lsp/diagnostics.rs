@@ -13,6 +13,7 @@ use super::{
     },
 };
 use bellwether_finding::{BEHAVIOUR, Finding, MUTANT, Pattern, StoryStep, TurningPoint};
+use bellwether_oracle::oracle::{UserCheck, traits};
 use bellwether_source::{
     compile::{self, AnnotationFix, Severity, SourceId, Span},
     project::{CompilerDiagnostics, FileRole, Level, ProjectError},
@@ -172,7 +173,11 @@ impl DiagnosticsContext<'_> {
             None if is_fast => " (not yet confirmed with via-IR)",
             None => "",
         };
-        let message = format!("{}{more}{fast}{pending}", finding.told(" → "));
+        let what = match failing_setup(finding) {
+            Some(why) => format!("all tests of {} fail, since {why}", finding.contract),
+            None => finding.told(" → "),
+        };
+        let message = format!("{what}{more}{fast}{pending}");
         let page = self.capabilities.code_description.then(|| pages::of_oracle(finding.violation.oracle)).flatten();
         let shared = Diagnostic {
             range: place.range,
@@ -268,8 +273,17 @@ impl DiagnosticsContext<'_> {
         })
     }
 
-    /// The diagnostic on the name of a contract that is not fuzzed, with the reason; `None` while the name is being edited.
+    /// The diagnostic on the name of a contract that is not fuzzed, with the reason. `None` while the name is being edited, and if a
+    /// finding gives the reason.
     fn of_left_out(self, results: &Results, left_out: &NotFuzzed) -> Option<Diagnostic> {
+        let qualified_name = left_out.build.qualified_name(left_out.contract);
+        let is_its_setup = |finding: &Finding| {
+            failing_setup(finding).is_some()
+                && finding.harness.build.qualified_name(finding.harness.contract) == qualified_name
+        };
+        if results.findings().any(|finding| is_its_setup(finding)) {
+            return None;
+        }
         let source = left_out.source();
         let name = left_out.build.shown_at(left_out.contract).1;
         let place = self.documents.locate(&source.path, &source.text, name, results.text_on_disk(&source.path))?;
@@ -354,6 +368,13 @@ impl DiagnosticsContext<'_> {
             ..Diagnostic::default()
         })
     }
+}
+
+/// How and where the setup of a test contract fails, if a finding is that failure.
+fn failing_setup(finding: &Finding) -> Option<&str> {
+    let world = &finding.harness.world;
+    let is_failing_test = traits(finding.violation.oracle).user_check == Some(UserCheck::Test);
+    world.setup_failure.as_deref().filter(|_| world.reports_setup && is_failing_test)
 }
 
 fn severity_of(level: Level) -> DiagnosticSeverity {

@@ -164,3 +164,32 @@ fn each_quick_fix_gives_a_world_once_it_is_filled_in() {
         client.shut_down_while_fuzzing();
     }
 }
+
+#[test]
+fn an_edit_that_makes_a_setup_revert_is_an_error_with_its_cause_and_fails_the_tests() {
+    let project = Project::files(&[("foundry.toml", ""), ("src/Till.sol", TILL), ("test/Till.t.sol", TILL_TEST)]);
+    let (till, test) = (project.path("src/Till.sol"), project.path("test/Till.t.sol"));
+    let mut client = Client::open_folder(&project.root(), project.options());
+    client.open(&till);
+    wait_for_tests(&mut client, 3, 0);
+
+    // The first one calls an account without code, as a setup does that only lacks its fork.
+    for (statement, ending) in [
+        ("Till(address(0x1234)).reset();", "revert without a reason"),
+        ("require(total > 0, 'empty');", "revert \"empty\""),
+    ] {
+        let text = TILL.replace("total;\n", &format!("total;\n    constructor() {{ {statement} }}\n"));
+        client.change(&till, json!([{ "text": text }]));
+        client.save(&till, &text);
+        let message = format!("all tests of TillTest fail, since setUp() fails: {ending}, at src/Till.sol:4");
+        let shown =
+            client.diagnostics_with(&test, "the error", |shown| shown.len() == 1 && shown[0]["message"] == message);
+        assert_eq!(shown[0]["severity"], 1);
+        wait_for_tests(&mut client, 0, 3);
+    }
+
+    client.change(&till, json!([{ "text": TILL }]));
+    client.save(&till, TILL);
+    wait_for_tests(&mut client, 3, 0);
+    client.shut_down_while_fuzzing();
+}

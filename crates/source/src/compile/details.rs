@@ -39,6 +39,8 @@ struct BuildDetails {
     cheatcode_errors: Mutex<BTreeSet<ContractId>>,
     /// Those of them that may work under forge, since the cheatcode or the state of a fork is not available here.
     unsupported_setups: Mutex<BTreeSet<ContractId>>,
+    /// The test contracts whose setup has worked before, so that a revert in it is a fault of the code.
+    known_setups: Mutex<BTreeSet<ContractId>>,
     provisional: OnceLock<BTreeSet<SourceId>>,
     derived: Derived,
 }
@@ -143,6 +145,19 @@ impl Build {
         self.details().is_some_and(|details| details.unsupported_setups.lock().contains(&contract))
     }
 
+    /// Records that a test contract's setup needs neither a missing fork nor the final build. Call it before the world is planned.
+    #[doc(hidden)]
+    pub fn record_known_setup(&self, contract: ContractId) {
+        if let Some(details) = self.details() {
+            details.known_setups.lock().insert(contract);
+        }
+    }
+
+    #[doc(hidden)]
+    pub fn has_known_setup(&self, contract: ContractId) -> bool {
+        self.details().is_some_and(|details| details.known_setups.lock().contains(&contract))
+    }
+
     /// The provisional files whose final code may deploy a test contract whose setup fails. The reason is not read.
     #[doc(hidden)]
     pub fn awaited_by_setup(&self, contract: ContractId, _why: &str) -> BTreeSet<String> {
@@ -206,6 +221,7 @@ impl Build {
                 used_artifacts: Mutex::default(),
                 cheatcode_errors: Mutex::default(),
                 unsupported_setups: Mutex::default(),
+                known_setups: Mutex::default(),
                 provisional: OnceLock::new(),
                 derived: Derived::default(),
             });

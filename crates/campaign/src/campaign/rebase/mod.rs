@@ -70,6 +70,7 @@ impl Campaign {
         let (options, programs) = (self.options(), Arc::new(numbered));
         let retired = self.retired.lock().clone();
         self.plans.retain(build);
+        self.record_known_setups(build);
         let mut orphans = self.orphans().clone();
         orphans.begin(build, config, options.archive.as_deref());
         let of_retired = Vec::from_iter(retired.values().flat_map(|session| session.findings()));
@@ -105,6 +106,21 @@ impl Campaign {
             return true;
         }
         turn.next_build(&ids)
+    }
+
+    /// A failing setup may only lack a fork or the final build. That is ruled out if it has worked without them.
+    fn record_known_setups(&self, build: &Build) {
+        for session in self.sessions().values().filter(|session| session.harness.kind() == HarnessKind::Test) {
+            let before = &session.harness;
+            let (file, name) = before.build.qualified_name(before.contract);
+            let Some(contract) = build.find_contract(file, name) else { continue };
+            let provisional_before = before.build.awaited_by_setup(before.contract, "");
+            let has_worked = before.world.setup_failure.is_none()
+                && build.awaited_by_setup(contract, "").is_subset(&provisional_before);
+            if has_worked || before.world.reports_setup {
+                build.record_known_setup(contract);
+            }
+        }
     }
 }
 

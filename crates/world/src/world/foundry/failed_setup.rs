@@ -33,11 +33,8 @@ pub(super) fn plan(
             build.record_cheatcode_error(main);
         }
         let is_final = build.awaited_by_setup(main, "").is_empty();
-        if plan.calls.rules().properties.is_empty()
-            || !is_final
-            || is_of_cheatcode
-            || !is_revert_of_code(&failure, executor)
-        {
+        let is_of_code = build.has_known_setup(main) || is_final && is_revert_of_code(&failure, executor);
+        if plan.calls.rules().properties.is_empty() || is_of_cheatcode || !is_of_code {
             return Err(failure.error);
         }
         plan.world.reports_setup = true;
