@@ -83,10 +83,13 @@ pub(crate) struct Replayed {
 
 impl Replayed {
     pub(crate) fn of(file: &Path, project: Option<&Path>, trusted: bool, fork: &ForkArguments) -> Result<Self> {
-        Self::of_saved(read(file)?, file, project, trusted, fork)
+        let saved = read(file)?;
+        let project = open(&saved, file, project, trusted, fork)?;
+        Self::on_whole_project(project, saved, file, trusted)
     }
 
-    /// `file` names the finding in errors.
+    /// Compiles only the files of the finding's contract and test, unless the same calls no longer fail there: its world may need
+    /// contracts that those do not import. `file` names the finding in errors.
     pub(crate) fn of_saved(
         saved: Saved,
         file: &Path,
@@ -94,9 +97,23 @@ impl Replayed {
         trusted: bool,
         fork: &ForkArguments,
     ) -> Result<Self> {
-        let mut project = project_of(&saved, file, project, trusted)?;
-        fork.configure(&mut project);
-        let (replayed, missing) = with_missing_state(|| Self::on(project, saved, file, trusted));
+        let project = open(&saved, file, project, trusted, fork)?;
+        let suite = saved.suite.iter().map(|(file, _)| file).filter(|file| !Harness::is_recording(file));
+        let files = suite.chain([&saved.contract_file]).map(|name| project.root.join(name)).collect();
+        let part = Compiler::new(&cache_folder(&project), &project.root, trusted).build_part(&project, files);
+        let (replayed, _) =
+            with_missing_state(|| Self::on(project.clone(), Arc::new(part), saved.clone(), file, trusted));
+        if let Ok(replayed) = replayed
+            && matches!(&replayed.result, Checked::Violated(finding) if saved.has_sequence_of(finding))
+        {
+            return Ok(replayed);
+        }
+        Self::on_whole_project(project, saved, file, trusted)
+    }
+
+    fn on_whole_project(project: Project, saved: Saved, file: &Path, trusted: bool) -> Result<Self> {
+        let build = Compiler::new(&cache_folder(&project), &project.root, trusted).build_linked(&project);
+        let (replayed, missing) = with_missing_state(|| Self::on(project, Arc::new(build), saved, file, trusted));
         match (replayed?, missing) {
             (replayed, Some(why)) if !replayed.result.is_violated() => {
                 bail!("{} was not replayed: {why}", file.display())
@@ -114,10 +131,7 @@ impl Replayed {
         }
     }
 
-    fn on(project: Project, saved: Saved, file: &Path, trusted: bool) -> Result<Self> {
-        trust::print_warnings(&project);
-        let cache = cache_folder(&project);
-        let build = Arc::new(Compiler::new(&cache, &project.root, trusted).build_linked(&project));
+    fn on(project: Project, build: Arc<Build>, saved: Saved, file: &Path, trusted: bool) -> Result<Self> {
         if let Some(file) = saved.files().find(|file| build.failed.contains(*file)) {
             let why = build.diagnostics.first().map_or("", |diagnostic| diagnostic.message.as_str());
             bail!("{file} does not compile: {why}; fix it and replay again");
@@ -264,6 +278,14 @@ fn upgraded(saved: &Saved, harness: &Arc<Harness>, project: &Project, trusted: b
         Checked::NotApplicable => Checked::NotApplicable,
         Checked::Skipped(skip) => Checked::Skipped(skip),
     })
+}
+
+/// The finding's project, ready for a build.
+fn open(saved: &Saved, file: &Path, given: Option<&Path>, trusted: bool, fork: &ForkArguments) -> Result<Project> {
+    let mut project = project_of(saved, file, given, trusted)?;
+    fork.configure(&mut project);
+    trust::print_warnings(&project);
+    Ok(project)
 }
 
 /// Opens the project given by `--project`, or else the one that the finding names. The latter must be under the current

@@ -307,6 +307,12 @@ impl Saved {
         Adapted::read_with(&self.sequence, &self.addresses, &self.contract, calls)
     }
 
+    /// Whether a finding has the same deployments and calls, with the same results.
+    #[doc(hidden)]
+    pub fn has_sequence_of(&self, finding: &Finding) -> bool {
+        finding.to_json(&self.project)["sequence"] == self.sequence
+    }
+
     /// Whether a call of this function had failed, other than the last call.
     pub(super) fn has_failed(&self, signature: &str) -> bool {
         let mut earlier = self.sequence.as_array().into_iter().flatten().rev().skip(1);

@@ -118,7 +118,7 @@ impl Launched {
         let (contract, function) = path.rsplit_once([':', '.']).context("`test` must read `Contract.test_name`")?;
         let (file, contract) =
             contract.trim_end_matches(':').rsplit_once(':').unwrap_or(("", contract.trim_end_matches(':')));
-        let build = Arc::new(Compiler::new(&cache_folder(project), &project.root, trusted).build_linked(project));
+        let build = Arc::new(build_test(project, file, contract, trusted));
         let id = find_contract(&build, file, contract)?;
         let harness =
             Arc::new(Harness::with_config(build.clone(), Arc::new(Programs::of(&build)), id, &project.config)?);
@@ -134,6 +134,15 @@ impl Launched {
         let sequence = first_accepted_run(&harness, CallId::main(function.id));
         Ok(Self::new(harness, sequence))
     }
+}
+
+/// Compiles the file of a test contract with its imports. `file` may be empty.
+fn build_test(project: &Project, file: &str, contract: &str, trusted: bool) -> Build {
+    let mut compiler = Compiler::new(&cache_folder(project), &project.root, trusted);
+    let mut files = compiler.files_defining(project, contract);
+    files.retain(|path| file.is_empty() || project.relative(path) == file);
+    // Only a build can say why the contract is missing, as after a syntax error.
+    if files.is_empty() { compiler.build_linked(project) } else { compiler.build_part(project, files) }
 }
 
 fn find_contract(build: &Build, file: &str, name: &str) -> Result<ContractId> {

@@ -350,7 +350,7 @@ fn generate(project: &Project, sources: &[(&str, &File)], wrapped: Wrapped) -> G
 }
 
 /// The text of a source, or the reason why there is none. With `bounds`, only files in one of these folders are read.
-fn read_source(path: &Path, bounds: Option<&[PathBuf]>) -> Result<String, Diagnostic> {
+pub(super) fn read_source(path: &Path, bounds: Option<&[PathBuf]>) -> Result<String, Diagnostic> {
     if let Some(folders) = bounds {
         let real = path.canonicalize().unwrap_or_else(|_| path.to_owned());
         if !folders.iter().any(|folder| real.starts_with(folder)) {

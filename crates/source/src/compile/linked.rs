@@ -7,10 +7,12 @@ use super::{
     compilation::{Compilation, Incremental, PendingFile},
     compiler::Compiler,
     gas_reads::linked_gas_readers,
-    graph::Graph,
+    graph::{Graph, read_source},
+    header::Header,
     inlining::Inlining,
     link,
     names::Names,
+    wrappers::is_wrapper,
 };
 use crate::project::{FileRole, Project};
 use std::{
@@ -25,6 +27,35 @@ impl Compiler {
     pub fn build_linked(&mut self, project: &Project) -> Build {
         let graph = self.graph(project, &BTreeMap::new());
         self.link_graph(project, &graph)
+    }
+
+    /// Like [`build_linked`](Self::build_linked), for some files and their imports. If those name an artifact, as in `deployCode`, all
+    /// production files are added.
+    #[doc(hidden)]
+    pub fn build_part(&mut self, project: &Project, mut files: Vec<PathBuf>) -> Build {
+        let own = BTreeSet::from_iter(project.files_and_tests());
+        let mut graph = self.overlaid_graph(project, files.clone(), &BTreeMap::new());
+        if graph.files.values().any(|file| own.contains(&file.path) && !file.header.artifacts.is_empty()) {
+            files.extend(project.files());
+            graph = self.overlaid_graph(project, files, &BTreeMap::new());
+        }
+        for (_, file) in graph.files.iter_mut().filter(|(name, _)| !is_wrapper(name)) {
+            file.foreign = !own.contains(&file.path);
+        }
+        self.link_graph(project, &graph)
+    }
+
+    /// The project's own files that define a contract of this name. Nothing is compiled.
+    #[doc(hidden)]
+    pub fn files_defining(&self, project: &Project, contract: &str) -> Vec<PathBuf> {
+        let bounds = (!self.trusted).then(|| project.own_folders());
+        let mut files = project.files_and_tests();
+        files.retain(|file| {
+            let Ok(text) = read_source(file, bounds.as_deref()) else { return false };
+            text.contains(contract)
+                && Header::read(&text).is_ok_and(|header| header.contracts.iter().any(|name| name == contract))
+        });
+        files
     }
 
     /// Like [`build_overlaid`](Self::build_overlaid), but links tests to the contracts that they deploy.

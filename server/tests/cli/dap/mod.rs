@@ -4,6 +4,7 @@ mod adapter;
 
 use crate::{client::project::Project, support::executable};
 use adapter::Adapter;
+use bellwether_source::compile::project_folder;
 use expect_test::expect;
 use serde_json::json;
 
@@ -310,6 +311,60 @@ contract KilnTest {
     adapter.launch(json!({ "test": "KilnTest.test_limit" }));
     let stack = call_stack(&mut adapter);
     assert!(stack.contains("test_limit() → revert TooHot(900), but the test expects revert TooHot(950)"), "{stack}");
+}
+
+const GATE: &str = "pragma solidity ^0.8.20;
+contract Gate {
+    function pass(uint8 code) external pure { assert(code != 7); }
+}";
+
+/// The number of results of the compiler in a project's cache.
+fn cached_results(project: &Project) -> usize {
+    let files = walkdir::WalkDir::new(project_folder(&project.cache(), &project.root()).join("build"));
+    files.into_iter().flatten().filter(|entry| entry.file_type().is_file()).count()
+}
+
+#[test]
+fn only_the_file_of_a_test_or_finding_is_compiled_with_its_imports() {
+    let test = "pragma solidity ^0.8.20;
+import '../src/Gate.sol';
+contract GateTest {
+    function test_pass() public { new Gate().pass(7); }
+}";
+    let files = [("foundry.toml", ""), ("src/Gate.sol", GATE), ("test/Gate.t.sol", test)];
+    let found = Project::files(&files[..2]);
+    run(&found, "fuzz --seed=1 --workers=1 --executions=2000 --fail-fast --findings=found");
+    let finding = found.path("found").read_dir().unwrap().next().unwrap().unwrap().path();
+
+    for configuration in [json!({ "test": "GateTest.test_pass" }), json!({ "finding": finding, "project": "." })] {
+        let results_with = |others: &[(&str, &str)]| {
+            let project = Project::files(&[&files, others].concat());
+            let mut command = executable();
+            project.write("bellwether.toml", &format!("cache = {:?}", project.cache()));
+            command.args(["dap", "--trust"]).current_dir(project.root());
+            let mut adapter = Adapter::start(command);
+            adapter.launch(configuration.clone());
+            assert_eq!(adapter.frames()[0]["name"], "Gate.pass(7)");
+            cached_results(&project)
+        };
+        let alone = results_with(&[]);
+        assert!(alone > 0);
+        assert_eq!(results_with(&[("src/Other.sol", "contract Other {}"), ("test/Shop.t.sol", SHOP)]), alone);
+    }
+}
+
+#[test]
+fn a_contract_that_a_test_deploys_by_name_has_its_source() {
+    let test = "pragma solidity ^0.8.20;
+interface Vm { function deployCode(string calldata) external returns (IGate); }
+interface IGate { function pass(uint8) external; }
+contract GateTest {
+    function test_pass() public { Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).deployCode('Gate.sol').pass(7); }
+}";
+    let project = Project::files(&[("foundry.toml", ""), ("src/Gate.sol", GATE), ("test/Gate.t.sol", test)]);
+    let mut adapter = start(&project);
+    adapter.launch(json!({ "test": "test/Gate.t.sol:GateTest:test_pass()" }));
+    assert_eq!(adapter.frames()[0]["name"], "Gate.pass(7)");
 }
 
 #[test]
