@@ -18,6 +18,7 @@ use bellwether_source::{
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
+    path::Path,
     sync::Arc,
 };
 
@@ -100,6 +101,11 @@ impl BaseRules {
             }
         }
         notes
+    }
+
+    /// Moves the contracts of a file to the front, since only the first few are learned at once.
+    pub(crate) fn put_first(&self, contracts: &mut [ContractId], file: &Path) {
+        contracts.sort_by_key(|id| self.before.source(self.before.shown_at(*id).0).path != file);
     }
 
     /// Learns and caches the rules of some contracts of the diff's build.

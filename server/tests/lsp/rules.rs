@@ -4,12 +4,14 @@ use crate::{
     behaviour::git,
     client::{
         Client,
+        poll::poll_until,
         project::{Project, place},
         uri,
     },
 };
+use bellwether_source::compile::project_folder;
 use serde_json::{Value, json};
-use std::fs;
+use std::{fs, thread, time::Duration};
 
 const SOURCE: &str = "pragma solidity ^0.8.20;
 contract Bank {
@@ -50,5 +52,30 @@ fn a_broken_rule_is_a_warning_at_the_edit_and_can_be_kept_as_an_annotation() {
     client.document();
     project.apply(&action("Keep the rule as an annotation")["edit"]);
     assert!(fs::read_to_string(&file).unwrap().contains("#invariant sum(held) == total;\ncontract Bank"));
+    client.shut_down_while_fuzzing();
+}
+
+#[test]
+fn the_rules_of_an_edited_contract_are_learned_while_the_user_keeps_saving() {
+    let project = Project::files(&[("Bank.sol", SOURCE), ("bellwether.toml", "")]);
+    ["init", "add .", "commit -m first"].into_iter().for_each(|words| git(&project, words));
+    let edited = |divisor: u32| SOURCE.replace("total -= amount;", &format!("total -= amount / {divisor};"));
+    let mut options = project.options();
+    options["diff.enabled"] = json!(true);
+    let mut client = Client::start_with_plateau(100_000_000).initialized(&project.root(), options);
+    let file = project.path("Bank.sol");
+    client.open(&file);
+    client.status("fuzzing");
+
+    let rules = project_folder(&project.cache(), &project.root()).join("rules");
+    let mut divisor = 2;
+    poll_until("the rules in the cache", || {
+        divisor += 1;
+        client.change(&file, json!([{ "text": edited(divisor) }]));
+        client.save(&file, &edited(divisor));
+        thread::sleep(Duration::from_millis(500));
+        rules.exists()
+    });
+    client.diagnostics_with(&file, "the broken rule", |shown| shown.iter().any(|it| it["message"] == MESSAGE));
     client.shut_down_while_fuzzing();
 }

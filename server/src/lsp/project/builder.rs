@@ -88,7 +88,7 @@ impl Builder {
         let stale = Arc::new(AtomicBool::new(false));
         let (is_needed, clock) = (Arc::new(AtomicBool::new(false)), Clock::default());
         let builds = BuildLoop {
-            comparer: Comparer::start(enclosing.trusted_as.clone(), events.clone(), pool.clone())?,
+            comparer: Comparer::start(enclosing.trusted_as.clone(), events.clone())?,
             extent,
             enclosing,
             toolchain,

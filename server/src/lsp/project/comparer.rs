@@ -8,7 +8,7 @@ use super::{
 };
 use crate::baseline::{self, Baseline, RuleCache};
 use anyhow::{Result, anyhow};
-use bellwether_campaign::{Campaign, Pool};
+use bellwether_campaign::Campaign;
 use bellwether_source::{
     compile::{Build, Compiler, Timeouts, Toolchain, cache_folder},
     project::Project,
@@ -57,9 +57,9 @@ pub(super) struct Comparer {
 
 impl Comparer {
     /// Starts the thread, which exits when the returned sender is dropped.
-    pub(super) fn start(workspace: PathBuf, events: EventSink, pool: Pool) -> std::io::Result<Sender<Job>> {
+    pub(super) fn start(workspace: PathBuf, events: EventSink) -> std::io::Result<Sender<Job>> {
         let (send, jobs) = channel();
-        let comparer = Self { workspace, events, learner: Learner::start(pool)?, baseline: None, current: Ok(None) };
+        let comparer = Self { workspace, events, learner: Learner::start()?, baseline: None, current: Ok(None) };
         std::thread::Builder::new().name("baseline".to_owned()).spawn(move || comparer.work(&jobs))?;
         Ok(send)
     }

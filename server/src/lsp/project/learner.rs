@@ -1,13 +1,17 @@
-//! A [`Learner`] is the thread that learns the rules of a project's baseline. It works at the lowest priority, and waits while an
-//! edit is being searched.
+//! A [`Learner`] is the thread that learns the rules of a project's baseline. It waits while an edit is being searched, but
+//! only for a bounded time once an edited contract lacks its rules.
+//!
+//! Its thread and the campaign of the base have normal priority. At the lowest, they would get almost no time on busy cores, and no
+//! thread can raise its own priority when a save makes its work urgent.
 
 use crate::baseline::{BaseRules, Resources, RuleCache, learn_from};
-use bellwether_campaign::{Campaign, Pool, yield_to_others};
+use bellwether_campaign::{Campaign, Pool};
 use bellwether_fuzzer::ContractSurvey;
 use bellwether_source::compile::{Build, Compiler, ContractId};
 use bellwether_world::harness::HarnessKind;
+use cpu_time::ProcessTime;
 use std::{
-    cell::RefCell,
+    cell::{Cell, RefCell},
     collections::BTreeSet,
     panic::{AssertUnwindSafe, catch_unwind},
     path::PathBuf,
@@ -23,6 +27,8 @@ use std::{
 const POLL: Duration = Duration::from_millis(500);
 /// How often it looks for contracts of the open file that have been fuzzed enough.
 const IDLE_POLL: Duration = Duration::from_secs(5);
+/// The CPU time of the server for which missing rules wait for the search of edits. Further saves do not extend it.
+const PATIENCE: Duration = Duration::from_secs(3);
 /// The transactions after which the corpus of an unedited contract is as good as that of a search for its rules.
 const ENOUGH_TRANSACTIONS: u64 = 30_000;
 
@@ -45,23 +51,23 @@ pub(super) struct EditedContracts {
 }
 
 pub(super) struct Learner {
-    pool: Pool,
     lessons: Receiver<Lesson>,
     /// The newest lesson that has arrived during the work on another.
     next: RefCell<Option<Lesson>>,
+    /// Since when an edited contract has lacked its rules.
+    missing_since: Cell<Option<ProcessTime>>,
 }
 
 impl Learner {
     /// Starts the thread, which exits when the returned sender is dropped.
-    pub(super) fn start(pool: Pool) -> std::io::Result<Sender<Lesson>> {
+    pub(super) fn start() -> std::io::Result<Sender<Lesson>> {
         let (send, lessons) = channel();
-        let learner = Self { pool, lessons, next: RefCell::default() };
+        let learner = Self { lessons, next: RefCell::default(), missing_since: Cell::default() };
         std::thread::Builder::new().name("rules".to_owned()).spawn(move || learner.work())?;
         Ok(send)
     }
 
     fn work(&self) {
-        yield_to_others();
         while let Some(lesson) = self.next.take().or_else(|| self.lessons.recv().ok()) {
             if catch_unwind(AssertUnwindSafe(|| self.take(&lesson))).is_err() {
                 tracing::error!("internal error: learning the rules of the baseline panicked");
@@ -72,8 +78,10 @@ impl Learner {
     /// Returns once there is a newer lesson, or none will come.
     fn take(&self, lesson: &Lesson) {
         if let Some(base) = &lesson.base {
+            self.start_waiting(lesson);
             self.learn_edited(lesson, base);
         }
+        self.missing_since.set(None);
         let mut done = BTreeSet::new();
         while self.next.borrow().is_none() {
             match self.lessons.recv_timeout(IDLE_POLL) {
@@ -90,12 +98,19 @@ impl Learner {
             return;
         }
         // The lesson before may have learned them since.
-        let Some(missing) = lesson.campaign.upgrade().map(|campaign| base.check_cached(&campaign)) else { return };
-        let may_go_on = || self.wait_for_spare_time(lesson);
+        let Some(campaign) = lesson.campaign.upgrade() else { return };
+        let mut missing = base.check_cached(&campaign);
+        if let Some(file) = campaign.open_file() {
+            base.put_first(&mut missing, &file);
+        }
+        drop(campaign);
+        let may_go_on = || self.wait_for_turn(lesson);
         if missing.is_empty() || !may_go_on() {
             return;
         }
-        let resources = Resources { compiler: &lesson.compiler, pool: &self.pool, workers: 1, may_go_on: &may_go_on };
+        // In the editor's pool, the base would get only the small share of an unrelated contract.
+        let pool = Pool::new(false);
+        let resources = Resources { compiler: &lesson.compiler, pool: &pool, workers: 1, may_go_on: &may_go_on };
         for why in base.learn(&missing, &resources).into_values().filter_map(Result::err) {
             tracing::info!("the rules of an edited contract were not learned: {why}");
         }
@@ -127,21 +142,38 @@ impl Learner {
             done.insert(file);
         }
         for survey in contracts.iter().filter(is_ready) {
-            learn_from(survey, &lesson.cache, &|| self.wait_for_spare_time(lesson));
+            learn_from(survey, &lesson.cache, &|| self.wait_for_turn(lesson));
+        }
+    }
+
+    fn start_waiting(&self, lesson: &Lesson) {
+        let lacks_rules = lesson.base.as_ref().is_some_and(|base| !base.missing.is_empty());
+        if lacks_rules && self.missing_since.get().is_none() {
+            self.missing_since.set(Some(ProcessTime::now()));
         }
     }
 
     /// Returns false if the project has been closed.
-    fn wait_for_spare_time(&self, lesson: &Lesson) -> bool {
+    fn wait_for_turn(&self, lesson: &Lesson) -> bool {
         loop {
             match self.lessons.try_recv() {
-                Ok(next) => *self.next.borrow_mut() = Some(next),
+                Ok(next) => {
+                    self.start_waiting(&next);
+                    *self.next.borrow_mut() = Some(next);
+                }
                 Err(TryRecvError::Disconnected) => return false,
-                Err(TryRecvError::Empty) => match lesson.campaign.upgrade().map(|campaign| campaign.has_spare_time()) {
+                Err(TryRecvError::Empty) => match lesson.campaign.upgrade().map(|campaign| self.may_work(&campaign)) {
+                    Some(true) => return true,
                     Some(false) => std::thread::sleep(POLL),
-                    has_spare_time => return has_spare_time.is_some(),
+                    None => return false,
                 },
             }
         }
+    }
+
+    /// A paused campaign neither has spare time nor searches an edit.
+    fn may_work(&self, campaign: &Campaign) -> bool {
+        let is_overdue = self.missing_since.get().is_some_and(|since| since.elapsed() >= PATIENCE);
+        campaign.has_spare_time() || is_overdue && campaign.is_searching_edit()
     }
 }
