@@ -34,6 +34,7 @@ use event::{ProjectEvent, ProjectId};
 use measured::Measured;
 use mutation::{MutationQueue, Scope};
 use results::{NotFuzzed, Results};
+use settled::SearchProgress;
 use std::{
     collections::BTreeSet,
     path::{Path, PathBuf},
@@ -475,8 +476,9 @@ impl FuzzedProject {
         }
         let is_searching_edit = self.is_rebasing || campaign.is_searching_edit();
         let is_over = !self.is_rebasing && !self.is_active();
+        let searched = campaign.searched_contracts();
         self.results_mut().set_measured(measured);
-        self.results_mut().set_progress(is_over, is_searching_edit);
+        self.results_mut().set_progress(&SearchProgress { is_over, is_searching_edit, searched });
         if !self.is_rebasing && (!self.is_active() || self.settles_at <= now) {
             self.results_mut().settle();
         }

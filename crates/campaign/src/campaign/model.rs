@@ -26,6 +26,7 @@ use bellwether_source::project::{Config, Level};
 use bellwether_world::{harness::Harness, world::Plans};
 use parking_lot::{Mutex, MutexGuard};
 use std::{
+    collections::BTreeSet,
     sync::Arc,
     sync::mpsc,
     time::{Duration, Instant},
@@ -142,6 +143,14 @@ impl Campaign {
         self
     }
 
+    /// Ends the search of an edit after its share of CPU time, if that comes before its share of work. A basic block costs several
+    /// times more in some worlds than in others. Results then depend on the machine.
+    #[must_use]
+    pub fn timing_edits(self) -> Self {
+        self.queue.time_edits();
+        self
+    }
+
     /// Sets the condition under which a rebase no longer leaves most of the work to the search of an edit.
     #[must_use]
     pub fn hurried_when(mut self, is_hurried: Stop) -> Self {
@@ -193,6 +202,22 @@ impl Campaign {
     pub fn is_searching_edit(&self) -> bool {
         let sessions = Vec::from_iter(self.sessions().values().cloned());
         !self.queue.is_paused() && sessions.iter().any(|session| session.is_searching_edit())
+    }
+
+    /// The contracts whose own edit has had its search, and whose kept states are confirmed, by file and name.
+    pub fn searched_contracts(&self) -> BTreeSet<(String, String)> {
+        let sessions = self.sessions().clone();
+        let mut edited = BTreeSet::new();
+        let mut unfinished = BTreeSet::new();
+        for (key, session) in &sessions {
+            let name = (key.file.clone(), key.name.clone());
+            if session.is_searching_edit() || session.has_unconfirmed_states() {
+                unfinished.insert(name);
+            } else if session.edit.is_some() && session.has_own_edit() {
+                edited.insert(name);
+            }
+        }
+        &edited - &unfinished
     }
 
     /// Whether other work may start without keeping the user waiting, or running while they have paused the fuzzers.

@@ -371,7 +371,7 @@ impl State {
         waiting.usage.add(lane, spent);
         waiting.work_left_in_round = waiting.work_left_in_round.saturating_sub(spent.work.max(LEAST_WORK));
         waiting.refund(ticket.most - spent.transactions, spent.gas);
-        waiting.advance_new_findings();
+        waiting.advance_awaited();
         if let Some(pace) = &mut waiting.pace {
             pace.count(spent.took, spent.has_discovered, self.threads, Instant::now());
         }

@@ -20,6 +20,8 @@ pub(crate) struct Membership {
     pub(super) stopped: AtomicBool,
     /// Set while a rebase keeps all tasks from running.
     pub(super) is_held: AtomicBool,
+    /// Whether an edit is charged at least the CPU time of its slices.
+    pub(super) times_edits: AtomicBool,
     pub(crate) until_quiet: bool,
     listener: EventSink,
 }
@@ -33,6 +35,7 @@ impl Membership {
             ended: AtomicBool::new(false),
             stopped: AtomicBool::new(false),
             is_held: AtomicBool::new(false),
+            times_edits: AtomicBool::new(false),
             until_quiet,
             listener,
         }

@@ -166,6 +166,10 @@ impl Queue {
         });
     }
 
+    pub(crate) fn time_edits(&self) {
+        self.membership.times_edits.store(true, Ordering::SeqCst);
+    }
+
     /// Starts a round. Returns whether it has anything to do.
     pub(crate) fn start_round(&self, round: Round, work: u64) -> bool {
         self.change(|waiting| {

@@ -24,6 +24,8 @@ const MOST_WORK: u64 = 2 * SECOND;
 const SUPPORT_ROUNDS: u64 = 16;
 /// The most by which the share of a behaviour diff is divided once it finds nothing new. Heuristic.
 const MAX_DIFF_BACK_OFF: u64 = 16;
+/// The work for which a test contract's runs go first, once they are all that an edit waits for. Heuristic.
+const LAST_RUNS: u64 = SECOND;
 /// Transactions by which a slice may run over to finish the step that has begun. Heuristic.
 pub(super) const OVERTIME: u64 = 512;
 
@@ -128,6 +130,7 @@ impl Task {
             (Work::Shrink(_), _) => (Lane::Findings, unranked),
             (Work::Diff(_), _) => (Lane::Diff, unranked),
             (_, Priority::UnitTests | Priority::FuzzTests) => (Lane::First, (self.priority, rank)),
+            _ if self.has_last_runs_of_edit() => (Lane::First, (Priority::FuzzTests, rank)),
             (_, Priority::Corpus | Priority::Search) if self.session().is_due_for_edit() => {
                 let is_near = self.priority == Priority::Corpus
                     && self.session().has_own_edit()
@@ -145,6 +148,13 @@ impl Task {
     /// Whether it is to shrink a finding that the user waits for.
     pub(super) fn has_new_finding(&self) -> bool {
         matches!(self.work, Work::Shrink(_)) && self.session().shrinks.has_urgent()
+    }
+
+    /// Whether an editor's verdict on an edit still waits for the runs of its fuzz tests, after the search.
+    pub(super) fn has_last_runs_of_edit(&self) -> bool {
+        let Work::Fuzz(fuzzer) = &self.work else { return false };
+        let (session, (work, _)) = (fuzzer.session(), fuzzer.work());
+        self.priority == Priority::FuzzRuns && session.keeps_states && session.has_searched_edit() && work < LAST_RUNS
     }
 
     /// How many times its last slice's work the other tasks of its lane do before its next one. This grows with the time since
@@ -194,6 +204,14 @@ impl Task {
             edit.charge(self.last_work, spent.transactions);
         }
         Spent { charge: back_off * self.last_work, ..spent }
+    }
+
+    /// Charges the edit for the CPU time that its last slice took beyond its work.
+    pub(super) fn charge_time(&self, took: Duration) {
+        if let Some(edit) = &self.session().edit {
+            let work = (took.as_secs_f64() * SECOND as f64) as u64;
+            edit.charge(work.saturating_sub(self.last_work), 0);
+        }
     }
 
     /// The kind of work that the log's timeline counts a slice for.

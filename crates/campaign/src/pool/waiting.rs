@@ -86,9 +86,11 @@ impl Waiting {
         }
     }
 
-    /// Moves the tasks that have got a new finding to shrink to the first lane.
-    pub(super) fn advance_new_findings(&mut self) {
-        for mut task in self.lanes[Lane::Findings as usize].extract(Task::has_new_finding) {
+    /// Moves the tasks that the user now waits for to the first lane: those with a new finding, and the last tests of an edit.
+    pub(super) fn advance_awaited(&mut self) {
+        let mut awaited = self.lanes[Lane::Findings as usize].extract(Task::has_new_finding);
+        awaited.extend(self.lanes[Lane::Tests as usize].extract(Task::has_last_runs_of_edit));
+        for mut task in awaited {
             task.last_work = 0;
             self.push(task);
         }

@@ -9,6 +9,7 @@
 use super::{
     dispatcher::{Dispatcher, Slice},
     foreground::ThreadPriority,
+    lanes::Lane,
     membership::{MemberId, Membership},
     task::{self, Spent, Task, Work},
 };
@@ -24,7 +25,7 @@ use cpu_time::ThreadTime;
 use std::{
     cell::Cell,
     panic::{AssertUnwindSafe, catch_unwind},
-    sync::Arc,
+    sync::{Arc, atomic::Ordering},
     thread::JoinHandle,
     time::Duration,
 };
@@ -171,6 +172,12 @@ fn run_slice(dispatcher: &Arc<Dispatcher>, executors: &mut Executors, slice: Sli
     };
     let has_discovered = session.shared.last_discovery() != last_discovery;
     let spent = Spent { took: take_cpu_time(), has_discovered, ..spent };
+    if let Some(task) = &task
+        && ticket.grant.lane == Lane::Edit
+        && membership.times_edits.load(Ordering::Relaxed)
+    {
+        task.charge_time(spent.took);
+    }
     let back = task.into_iter().chain(twin).chain(task::shrink(&session)).collect();
     dispatcher.give_back(&membership, back, Some((ticket, spent)));
 }

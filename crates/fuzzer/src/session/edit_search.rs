@@ -27,6 +27,11 @@ impl Session {
         has_sequences && !self.is_outdated && self.edit.as_ref().is_some_and(|edit| !edit.has_had_share())
     }
 
+    /// Whether it runs code of an edit that has had its share of the search.
+    pub fn has_searched_edit(&self) -> bool {
+        self.edit.as_ref().is_some_and(|edit| edit.has_had_share())
+    }
+
     /// Whether it is due for an edit, and still has something to try.
     pub fn is_searching_edit(&self) -> bool {
         self.is_due_for_edit() && !self.is_quiet() && !self.is_abandoned()

@@ -505,7 +505,7 @@ impl BuildLoop {
             Ok(campaign) => {
                 let stale = self.stale.clone();
                 let campaign = campaign.hurried_when(Arc::new(move || stale.load(Ordering::SeqCst)));
-                let campaign = Arc::new(campaign.reporting_improvements().keeping_states());
+                let campaign = Arc::new(campaign.reporting_improvements().keeping_states().timing_edits());
                 campaign.set_paused(paused || run == Run::Manual);
                 self.campaign = Some((seed, campaign.clone()));
                 self.last = None;

@@ -4,7 +4,7 @@
 use super::{
     build::{BuildFailure, Compiled},
     measured::Measured,
-    settled::Settled,
+    settled::{SearchProgress, Settled},
 };
 use crate::lsp::{
     client::test_item::TestCounts,
@@ -213,10 +213,10 @@ impl Results {
     }
 
     /// Records how far the search was at the last measurement.
-    pub(super) fn set_progress(&mut self, is_over: bool, is_searching_edit: bool) {
-        self.is_searching_edit = is_searching_edit && !is_over;
+    pub(super) fn set_progress(&mut self, progress: &SearchProgress) {
+        self.is_searching_edit = progress.is_searching_edit && !progress.is_over;
         if self.is_calm() {
-            Arc::make_mut(&mut self.settled).update(&self.measured.survey, is_over, is_searching_edit);
+            Arc::make_mut(&mut self.settled).update(&self.measured.survey, progress);
         }
     }
 

@@ -7,9 +7,27 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The transactions after which an inconclusive verdict seldom changes. Heuristic.
 const ENOUGH_TRANSACTIONS: u64 = 20_000;
+/// The same for a contract whose edit has had its search. With fewer, most of that went to another contract. Heuristic.
+const ENOUGH_AFTER_EDIT: u64 = 1_000;
 
 /// A file and a contract's name.
 type Name = (String, String);
+
+/// How far the search was at a measurement.
+pub(super) struct SearchProgress {
+    pub(super) is_over: bool,
+    /// Whether the last save still has its share of the search.
+    pub(super) is_searching_edit: bool,
+    /// The contracts whose own edit has had that share.
+    pub(super) searched: BTreeSet<Name>,
+}
+
+impl SearchProgress {
+    fn is_enough_for(&self, contract: &ContractSurvey) -> bool {
+        let enough = if self.searched.contains(&name(contract)) { ENOUGH_AFTER_EDIT } else { ENOUGH_TRANSACTIONS };
+        self.is_over || !self.is_searching_edit && contract.executions >= enough
+    }
+}
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Settled {
@@ -20,10 +38,9 @@ pub(crate) struct Settled {
 }
 
 impl Settled {
-    /// `is_over` says that the search has ended, and `is_searching_edit` that the last save still has its share of it.
-    pub(super) fn update(&mut self, survey: &Survey, is_over: bool, is_searching_edit: bool) {
+    pub(super) fn update(&mut self, survey: &Survey, progress: &SearchProgress) {
         for contract in &survey.contracts {
-            if is_over || !is_searching_edit && contract.executions >= ENOUGH_TRANSACTIONS {
+            if progress.is_enough_for(contract) {
                 self.contracts.insert(name(contract), hash(contract));
             }
             let is_settled = self.has_contract(contract);
