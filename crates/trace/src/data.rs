@@ -2,8 +2,8 @@
 //! nothing until its items are asked for.
 
 use crate::value::Value;
-use alloy_primitives::{Address, I256, U256, U512, keccak256};
-use bellwether_evm::code::{Layout, StorageField, StorageType};
+use alloy_primitives::{Address, I256, U256, U512};
+use bellwether_evm::code::{Layout, StorageField, StorageType, data_slot, entry_slot};
 use std::sync::Arc;
 
 /// The most values in one copy.
@@ -161,7 +161,7 @@ impl Data {
             Place::Calldata { offset, .. } => bytes_at(machine.calldata, offset, count),
             Place::Storage { slot, .. } => {
                 let is_long = (machine.storage)(slot)?.bit(0);
-                let first = if is_long { hash_of(&[], slot) } else { slot };
+                let first = if is_long { data_slot(slot) } else { slot };
                 let mut bytes = Vec::new();
                 for index in 0..count.div_ceil(WORD) {
                     bytes.extend((machine.storage)(first.wrapping_add(U256::from(index)))?.to_be_bytes::<WORD>());
@@ -189,7 +189,7 @@ impl Data {
                 encoded_at(&self.layout, item, machine, offset, after(offset, head_bytes(&self.layout, item)?)?)?
             }
             Place::Storage { slot, .. } => {
-                let first = if fixed_length.is_some() { slot } else { hash_of(&[], slot) };
+                let first = if fixed_length.is_some() { slot } else { data_slot(slot) };
                 self.stored_item(item, first, index)?
             }
             Place::Word(_) => return None,
@@ -242,7 +242,7 @@ impl Data {
     /// The entry of a mapping. `key` is encoded as for the hash of its slot.
     pub(crate) fn entry(&self, key: &[u8]) -> Option<Self> {
         let (StorageType::Mapping(_, value), Place::Storage { slot, .. }) = (&self.ty, self.place) else { return None };
-        Some(self.part(value, Place::Storage { slot: hash_of(key, slot), byte: 0 }))
+        Some(self.part(value, Place::Storage { slot: entry_slot(slot, key), byte: 0 }))
     }
 
     fn part(&self, ty: &StorageType, place: Place) -> Self {
@@ -329,10 +329,6 @@ fn head_bytes(layout: &Layout, ty: &StorageType) -> Option<usize> {
 
 fn fields_of<'a>(layout: &'a Layout, name: &str) -> &'a [StorageField] {
     layout.structs.get(name).map_or(&[], Vec::as_slice)
-}
-
-fn hash_of(key: &[u8], slot: U256) -> U256 {
-    keccak256([key, &slot.to_be_bytes::<WORD>()].concat()).into()
 }
 
 /// Bytes that may reach beyond the end of the data, where the EVM reads zeros.

@@ -46,7 +46,7 @@ pub use layout::{
     Change as LayoutChange, ChangeKind, Clash, Derivation, DerivationStep, GetterArgument, Layout, Leaf, Part,
     Type as StorageType,
 };
-pub use layout::{Lineage, PathStep, StoredValue, named_layout};
+pub use layout::{Lineage, PathStep, StoredValue, data_slot, entry_slot, named_layout};
 pub use lines::{Line, Lines};
 pub use namespace_faults::{NamespaceFault, NamespaceStruct, namespace_faults};
 pub use numbering::Numbering;

@@ -5,8 +5,8 @@ use super::{
     recorder::Recorder,
     snapshot::{Cleared, MappingChanges, MappingPath, Snapshot},
 };
-use crate::code::{Derivation, DerivationStep, ProgramId, Programs, Stage};
-use alloy_primitives::{Address, Bytes, U256, keccak256, map::HashMap};
+use crate::code::{Derivation, DerivationStep, ProgramId, Programs, Stage, entry_slot};
+use alloy_primitives::{Address, Bytes, U256, map::HashMap};
 use revm::{Journal, state::EvmState};
 use std::{
     cell::RefCell,
@@ -155,7 +155,7 @@ fn constant_keys(programs: &Programs, program: ProgramId, mapping: U256) -> Cons
         let written =
             stages.iter().flat_map(|stage| stage.constants()).chain(programs.annotations().literals.iter().flatten());
         let keys = written.copied().chain((0..=SMALL_KEYS).map(U256::from)).map(|key| key.to_be_bytes::<32>());
-        Rc::new(keys.map(|key| (keccak256([key, mapping.to_be_bytes()].concat()).into(), key.into())).collect())
+        Rc::new(keys.map(|key| (entry_slot(mapping, &key), key.into())).collect())
     };
     CACHE.with_borrow_mut(|cache| {
         if cache.len() >= MAX_CACHED {

@@ -13,12 +13,21 @@ pub(super) enum Statement {
     Comment(String),
     /// A call, a declaration or an assignment, without its semicolon.
     Simple(String),
+    Tuple(Destructuring),
     Assert(Claim),
     /// An assertion with a message of its own.
     AssertWith(Claim, String),
     /// A loop with its head, or a scope with an empty one.
     Block(String, Vec<Statement>),
     Try(Box<Try>),
+}
+
+/// The declaration of variables for some of a call's results: `(, uint256 end,) = locked(owner)`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Destructuring {
+    /// The type and the name of each result's variable; `None` for a result that is left out.
+    pub(super) variables: Vec<Option<String>>,
+    pub(super) call: String,
 }
 
 /// A `try` statement.
@@ -121,6 +130,28 @@ pub(super) struct Item {
     pub(super) text: String,
 }
 
+impl Destructuring {
+    /// One declaration for the variables of both, if they take different results of the same call.
+    pub(super) fn joined(&self, other: &Self) -> Option<Self> {
+        if self.call != other.call || self.variables.len() != other.variables.len() {
+            return None;
+        }
+        let mut variables = Vec::new();
+        for pair in self.variables.iter().zip(&other.variables) {
+            let ((variable, None) | (None, variable)) = pair else { return None };
+            variables.push(variable.clone());
+        }
+        Some(Self { variables, call: self.call.clone() })
+    }
+
+    /// The statement without its semicolon, spaced as by `forge fmt`.
+    pub(super) fn code(&self) -> String {
+        let spaced = |variable: &Option<String>| variable.as_ref().map_or(String::new(), |text| format!(" {text}"));
+        let variables = Vec::from_iter(self.variables.iter().map(spaced)).join(",");
+        format!("({}) = {}", variables.trim_start(), self.call)
+    }
+}
+
 impl Claim {
     /// The opposite of a claim that a value is true, false or equal to another.
     pub(super) fn negated(self) -> Self {
@@ -169,6 +200,10 @@ impl Statement {
             Self::Assert(claim) => Self::Assert(claim.map(change)),
             Self::AssertWith(claim, message) => Self::AssertWith(claim.map(change), message.clone()),
             Self::Simple(code) => Self::Simple(change(code)),
+            Self::Tuple(Destructuring { variables, call }) => Self::Tuple(Destructuring {
+                variables: variables.iter().map(|variable| variable.as_deref().map(change)).collect(),
+                call: change(call),
+            }),
             Self::Block(head, body) => Self::Block(change(head), all(body)),
             Self::Try(it) => Self::Try(Box::new(Try { call: change(&it.call), body: all(&it.body), ..*it.clone() })),
         }
@@ -179,6 +214,7 @@ impl Statement {
         match self {
             Self::Blank | Self::Comment(_) => String::new(),
             Self::Simple(code) => code.clone(),
+            Self::Tuple(declaration) => declaration.code(),
             Self::Assert(claim) | Self::AssertWith(claim, _) => claim.code(),
             Self::Block(head, body) => format!("{head} {}", code_of(body)),
             Self::Try(it) => format!("{} {}", it.call, code_of(&it.body)),

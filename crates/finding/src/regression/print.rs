@@ -69,6 +69,7 @@ impl Printer<'_> {
             Statement::Blank => vec![String::new()],
             Statement::Comment(text) => vec![format!("//{}", wrap::comment_line(text))],
             Statement::Simple(code) => wrap::statement(column, &(self.rewrite)(code)),
+            Statement::Tuple(declaration) => wrap::statement(column, &(self.rewrite)(&declaration.code())),
             Statement::Assert(claim) => wrap::statement(column, &(self.rewrite)(&self.assertion(claim, self.message))),
             Statement::AssertWith(claim, message) => {
                 wrap::statement(column, &(self.rewrite)(&self.assertion(claim, message)))

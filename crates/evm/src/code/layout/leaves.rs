@@ -3,10 +3,10 @@
 
 use super::{
     compare::{Change, ChangeKind},
-    model::{Field, Layout, slot_and_byte},
+    model::{Field, Layout, data_slot, entry_slot, slot_and_byte},
     types::Type,
 };
-use alloy_primitives::{U256, U512, keccak256};
+use alloy_primitives::{U256, U512};
 use bellwether_source::compile::SourceRange;
 
 /// The deepest nesting of structs, arrays and mappings followed. Heuristic.
@@ -283,13 +283,10 @@ impl Leaf {
             // Each hop's slot is relative to the previous hop's result.
             let at = |slot: &U256| start.map_or(*slot, |start: U256| start.wrapping_add(*slot));
             start = Some(match hop {
-                Hop::Key(slot, _) => {
-                    let key = keys.next()?.to_be_bytes::<32>();
-                    U256::from_be_bytes(keccak256([key, at(slot).to_be_bytes()].concat()).0)
-                }
+                Hop::Key(slot, _) => entry_slot(at(slot), &keys.next()?.to_be_bytes::<32>()),
                 Hop::Item(slot) => {
                     lists.push(at(slot));
-                    U256::from_be_bytes(keccak256(at(slot).to_be_bytes::<32>()).0)
+                    data_slot(at(slot))
                 }
             });
         }

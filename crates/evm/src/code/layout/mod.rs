@@ -19,7 +19,7 @@ pub use leaves::{Clash, GetterArgument, Leaf};
 pub(crate) use locate::MAX_STEPS;
 pub use locate::{Derivation, DerivationStep, Part};
 pub use model::Field;
-pub use model::Layout;
+pub use model::{Layout, data_slot, entry_slot};
 pub use namespaces::named_layout;
 pub use read::Lineage;
 pub(super) use read::namespace_slot;

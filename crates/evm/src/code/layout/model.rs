@@ -1,7 +1,7 @@
 //! The data model of a [`Layout`]: variables with their types and offsets.
 
 use super::types::Type;
-use alloy_primitives::{U256, U512};
+use alloy_primitives::{U256, U512, keccak256};
 use bellwether_source::compile::{SourceRange, is_gap};
 use std::collections::BTreeMap;
 
@@ -86,4 +86,14 @@ impl Field {
 pub(super) fn slot_and_byte(place: U512) -> (U256, usize) {
     let slot: U512 = place >> 5;
     (slot.to::<U256>(), (place & U512::from(31)).to::<usize>())
+}
+
+/// The slot of a mapping's entry. `key` is a padded word, or the bytes of a `string` or `bytes`.
+pub fn entry_slot(mapping: U256, key: &[u8]) -> U256 {
+    keccak256([key, &mapping.to_be_bytes::<32>()].concat()).into()
+}
+
+/// The first slot of a dynamic array's elements, or of the content of a long `string` or `bytes`.
+pub fn data_slot(length_slot: U256) -> U256 {
+    keccak256(length_slot.to_be_bytes::<32>()).into()
 }

@@ -2,7 +2,7 @@
 
 use crate::regression::{
     abi::bare,
-    model::{Statement, simple},
+    model::{Destructuring, Statement},
     slot_getter::functions_of,
     source_types::source_type,
     spelling::{as_hash_of_string, integer},
@@ -123,11 +123,11 @@ impl Writer<'_> {
         }
         let name = self.local(&self.noun(&Place::Getter(query.clone())));
         let (declaration, value) = self.read_output(query, arguments, name);
-        (Some(declaration), value)
+        (Some(Statement::Tuple(declaration)), value)
     }
 
     /// The declaration of a variable for one of a getter's results, and that variable.
-    pub(super) fn read_output(&self, query: &Query, arguments: &[Expr], name: String) -> (Statement, Expr) {
+    pub(super) fn read_output(&self, query: &Query, arguments: &[Expr], name: String) -> (Destructuring, Expr) {
         let (callee, class) = (self.address(query.contract), self.result_class(query));
         let at = query.output.unwrap_or_default();
         let types = parameter_types(&query.signature);
@@ -136,13 +136,14 @@ impl Writer<'_> {
         let is_elementary = outputs.get(at).is_some_and(|output| source_type(output) == output.ty);
         let typed = self.instance_at(query.contract).filter(|_| is_elementary);
         let typed = typed.and_then(|id| self.types.borrow_mut().view_call(id, &callee, &query.signature, &arguments));
-        let (call, later) = typed.map(|(call, _)| (call, outputs.len() - at - 1)).unwrap_or_else(|| {
+        let (call, result_count) = typed.map(|(call, _)| (call, outputs.len())).unwrap_or_else(|| {
             let results = "uint256, ".repeat(at) + &type_name(class);
             let interface = self.abi.borrow_mut().getter(query.name(), types, &results);
-            (format!("{interface}({callee}).{}({})", query.name(), arguments.join(", ")), 0)
+            (format!("{interface}({callee}).{}({})", query.name(), arguments.join(", ")), at + 1)
         });
-        let variable = format!("{}{} {name}", if at > 0 { " " } else { "" }, type_name(class));
-        (simple!("({}{variable}{}) = {call}", ",".repeat(at), ",".repeat(later)), Expr { code: name, class })
+        let mut variables = vec![None; result_count];
+        variables[at] = Some(format!("{} {name}", type_name(class)));
+        (Destructuring { variables, call }, Expr { code: name, class })
     }
 
     /// The call of a getter that returns a value of this class first. `callee` is an expression for `address`, if that is known.

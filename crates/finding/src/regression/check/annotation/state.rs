@@ -3,12 +3,12 @@
 use super::{Clauses, HIDDEN, Result};
 use crate::regression::{
     check::values::{Expr, load, type_name},
-    model::{Statement, simple},
+    model::{Destructuring, Statement},
     slot_getter,
 };
 use alloy_json_abi::Function;
-use alloy_primitives::{U256, U512, keccak256};
-use bellwether_evm::code::{Layout, StorageField, StorageType};
+use alloy_primitives::{U256, U512};
+use bellwether_evm::code::{Layout, StorageField, StorageType, entry_slot};
 use bellwether_oracle::experiment::Query;
 use bellwether_source::spec::{Class, Expression};
 use std::sync::LazyLock;
@@ -219,40 +219,23 @@ impl Sample {
             Class::Bytes(_) => number << 248,
             Class::Unsigned | Class::Signed | Class::Address => number,
         };
-        self.slot = entry_slot(self.slot, word);
+        self.slot = entry_slot(self.slot, &word.to_be_bytes::<32>());
         self.keys.push((word, key));
         self
     }
 }
 
 /// Adds a declaration such as `(, uint256 end) = getter()`, or joins it with an earlier one of the same call.
-fn add_destructuring(statements: &mut Vec<Statement>, declaration: Statement) {
-    for earlier in statements.iter_mut() {
-        if let Some(both) = joined_destructuring(earlier, &declaration) {
+fn add_destructuring(statements: &mut Vec<Statement>, declaration: Destructuring) {
+    for statement in statements.iter_mut() {
+        if let Statement::Tuple(earlier) = statement
+            && let Some(both) = earlier.joined(&declaration)
+        {
             *earlier = both;
             return;
         }
     }
-    statements.push(declaration);
-}
-
-fn joined_destructuring(first: &Statement, second: &Statement) -> Option<Statement> {
-    let (Statement::Simple(first), Statement::Simple(second)) = (first, second) else { return None };
-    let (first_variables, call) = first.strip_prefix('(')?.split_once(") = ")?;
-    let (second_variables, second_call) = second.strip_prefix('(')?.split_once(") = ")?;
-    if call != second_call || first_variables.split(',').count() != second_variables.split(',').count() {
-        return None;
-    }
-    let mut variables = Vec::new();
-    for pair in first_variables.split(',').zip(second_variables.split(',')) {
-        let ((variable, "") | ("", variable)) = pair else { return None };
-        variables.push(variable);
-    }
-    Some(simple!("({}) = {call}", variables.join(",")))
-}
-
-pub(super) fn entry_slot(mapping: U256, key: U256) -> U256 {
-    keccak256([key, mapping].map(|it| it.to_be_bytes::<32>()).concat()).into()
+    statements.push(Statement::Tuple(declaration));
 }
 
 /// The slot and the byte at which a variable or a member starts.

@@ -3,14 +3,17 @@
 use super::{
     Clauses, HIDDEN, KEYS, Result,
     folds::{Part, scoped},
-    state::{class_of, entry_slot, start_of},
+    state::{class_of, start_of},
 };
 use crate::regression::{
     check::values::Expr,
     model::{Statement, simple},
 };
 use alloy_primitives::{Address, U256};
-use bellwether_evm::{code::StorageType, evm::CallTarget};
+use bellwether_evm::{
+    code::{StorageType, entry_slot},
+    evm::CallTarget,
+};
 use bellwether_oracle::oracle::Replay;
 use bellwether_source::spec::{Class, Expression};
 use std::collections::BTreeSet;
@@ -80,7 +83,8 @@ impl<'a> Clauses<'a, '_> {
                 let slot = entry.slot.ok_or(KEYS)?;
                 let mut numbers = Vec::new();
                 for key in self.summed_keys(slot, class) {
-                    let value = entry.element(self.writer.literal(class, key), value_type, Some(entry_slot(slot, key)));
+                    let value_slot = entry_slot(slot, &key.to_be_bytes::<32>());
+                    let value = entry.element(self.writer.literal(class, key), value_type, Some(value_slot));
                     numbers.extend(self.numbers_in(value, members)?);
                 }
                 Ok(numbers)
