@@ -20,6 +20,7 @@ mod fix;
 mod flipped;
 mod format;
 mod funding;
+mod getter;
 mod identity;
 mod ignore;
 mod loops;

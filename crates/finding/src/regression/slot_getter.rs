@@ -2,12 +2,13 @@
 //! function whose result follows them. A test that calls the getter is readable, and survives a fix that moves the variable.
 
 use super::replay::Replayed;
+use crate::getter::{getter_kind, returned_words};
 use alloy_json_abi::{Function, StateMutability};
 use alloy_primitives::{Address, U256};
-use bellwether_evm::evm::{Call, CallTarget, Executor, Snapshot, Status};
+use bellwether_evm::evm::{Call, CallTarget, Executor, SlotAccess, Snapshot};
 use bellwether_oracle::experiment::{Place, Query, Term};
 use bellwether_source::spec::Class;
-use bellwether_world::{harness::Harness, input::InstanceId, world::PROXY_SLOTS};
+use bellwether_world::{harness::Harness, input::InstanceId};
 use std::ops::Range;
 
 /// The most words that are tried as keys. Heuristic.
@@ -66,26 +67,12 @@ pub(super) fn of_field<'a>(
     let values = [U256::ONE, if bits.len() == 8 { U256::ZERO } else { U256::MAX >> (257 - bits.len()) }];
     let words = values.map(|value| value << bits.start);
     let mut probe = Probe::new(replayed, (account, slot), words);
+    let own = SlotAccess { address: account, slot };
     let views = functions_of(harness, instance).filter(|view| may_be_getter(view));
     views.filter(|view| view.inputs.len() == keys.len() && view.outputs.len() == 1).find(|view| {
         let call = probe.call_of(view, keys);
         let mut samples = probe.states.iter().zip(values);
-        samples.all(|(state, value)| returns_slot_alone(&mut probe.executor, state, &call, slot, value))
-    })
-}
-
-/// Whether a call returns `value`, and each other slot that it reads can only make it revert, as a reentrancy lock does.
-fn returns_slot_alone(executor: &mut Executor, state: &Snapshot, call: &Call, slot: U256, value: U256) -> bool {
-    if returned_words(executor, state, call) != [value] {
-        return false;
-    }
-    let mut others = executor.observation().reads.clone();
-    others.retain(|read| read.slot != slot && !PROXY_SLOTS.contains(&read.slot));
-    others.into_iter().all(|other| {
-        let word = state.slot(other.address, other.slot);
-        let results = [word.wrapping_add(U256::ONE), !word]
-            .map(|word| returned_words(executor, &state.with_slot(other.address, other.slot, word), call));
-        results.iter().any(Vec::is_empty) && results.iter().all(|result| result.is_empty() || *result == [value])
+        samples.all(|(state, value)| getter_kind(&mut probe.executor, state, &call, own, value).is_some())
     })
 }
 
@@ -160,15 +147,6 @@ impl Probe {
         let target = CallTarget::Account(self.account, calldata.collect());
         Call { target, value: U256::ZERO, gas_limit: None, scripted: None, ..self.last_call.clone() }
     }
-}
-
-/// The words of a call's return data; none if it fails.
-fn returned_words(executor: &mut Executor, state: &Snapshot, call: &Call) -> Vec<U256> {
-    let outcome = executor.execute(state, call);
-    if outcome.status != Status::Success {
-        return Vec::new();
-    }
-    outcome.output.chunks_exact(32).map(U256::from_be_slice).collect()
 }
 
 fn may_be_getter(function: &Function) -> bool {

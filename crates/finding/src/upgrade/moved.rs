@@ -3,6 +3,7 @@
 //! the old one.
 
 use super::proof::{Part, Returned, Running, Word, accessed_slots, plain_call, sample_arguments};
+use crate::getter::GetterKind;
 use alloy_primitives::U256;
 use bellwether_evm::{
     code::{Clash, Leaf, StorageType},
@@ -11,7 +12,6 @@ use bellwether_evm::{
 use bellwether_world::{
     harness::Harness,
     input::{Function, FunctionKind, Transaction, Type},
-    world::PROXY_SLOTS,
 };
 
 /// The most variables that a test checks at each end of those that moved. An inserted or deleted variable shifts all that follow it,
@@ -90,8 +90,8 @@ fn by_view(
         }
         if let Some(output) = only(marker, &in_new_place[0]).filter(|_| has_own_order(function, &part.after)) {
             let word = marked(old);
-            let is_getter = output.len() == 1 && reads_only(running, &call, new, marked(new));
-            let result = if is_getter {
+            // The test leaves each word in storage, where it could trip the guard of a later getter.
+            let result = if running.getter_kind(&call, new, marked(new), marker) == Some(GetterKind::Plain) {
                 ProbeResult::Gets { word, value: marker }
             } else {
                 ProbeResult::Returns { word, output }
@@ -103,12 +103,6 @@ fn by_view(
         }
     }
     dependent
-}
-
-/// Whether a call reads no other variable while a place holds this word.
-fn reads_only(running: &mut Running<'_>, call: &Transaction, place: &Word, word: U256) -> bool {
-    running.call_with(call, place, word);
-    accessed_slots(&running.executor, running.main()).all(|slot| slot == place.slot || PROXY_SLOTS.contains(&slot))
 }
 
 /// A call that uses the new slot and not the old one. What it changes stays for the later probes.

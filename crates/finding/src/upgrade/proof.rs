@@ -1,10 +1,11 @@
 //! Proves by execution that an upgrade misreads old storage. The old build is set up, and the new code runs on its
 //! storage. A value is written to a variable's old slot, and getters are called before and after the upgrade.
 
+use crate::getter::{GetterKind, getter_kind};
 use alloy_primitives::{Address, Bytes, I256, U256};
 use bellwether_evm::{
     code::{Clash, GetterArgument, Leaf},
-    evm::{Executor, Outcome, Snapshot, Status},
+    evm::{Call, Executor, Outcome, SlotAccess, Snapshot, Status},
 };
 use bellwether_oracle::{
     oracle::{Compared, StoredRead},
@@ -258,6 +259,25 @@ impl<'a> Running<'a> {
 
     /// The outcome of a call while this value is stored.
     pub(super) fn call_with(&mut self, call: &Transaction, word: &Word, value: U256) -> Outcome {
+        let (state, call) = self.prepare(call, word, value);
+        self.executor.execute(&state, &call)
+    }
+
+    /// Whether a call is a getter that returns `value` while the slot holds `stored`, and of which kind.
+    pub(super) fn getter_kind(
+        &mut self,
+        call: &Transaction,
+        word: &Word,
+        stored: U256,
+        value: U256,
+    ) -> Option<GetterKind> {
+        let (state, call) = self.prepare(call, word, stored);
+        let own = SlotAccess { address: self.main(), slot: word.slot };
+        getter_kind(&mut self.executor, &state, &call, own, value)
+    }
+
+    /// The state in which this value is stored, and the call to run on it.
+    fn prepare(&self, call: &Transaction, word: &Word, value: U256) -> (Snapshot, Call) {
         let main = self.main();
         let mut state = self.state.with_slot(main, word.slot, value);
         for list in &word.lists {
@@ -265,7 +285,7 @@ impl<'a> Running<'a> {
             state = state.with_slot(main, *list, length);
         }
         let call = self.harness.call(Action::Call(call), state.moment());
-        self.executor.execute(&state, &call)
+        (state, call)
     }
 
     /// The call that returns a part of a variable, if the contract has its getter.
