@@ -25,7 +25,10 @@ use super::{
     shrink::{Freedom, shrink},
     write::{Writer, pranks},
 };
-use crate::{model::Finding, upgrade::probes};
+use crate::{
+    model::Finding,
+    upgrade::{SlotProbe, probes},
+};
 use alloy_primitives::{Address, U256};
 use bellwether_evm::{
     code::Clash,
@@ -211,8 +214,9 @@ impl<'a> Plan<'a> {
             contract_addresses: is_fixed,
             ..Needs::default()
         };
+        let unshrunk_probes = self.probes();
         while let Some(plan) = self.shrunk(target.project, &kept) {
-            if !plan.checks_same_slots(self) {
+            if !plan.checks_same_slots(&unshrunk_probes) {
                 // A getter may need the time. Otherwise it needs a step that was dropped.
                 if std::mem::replace(&mut kept.start_time, true) {
                     break;
@@ -241,10 +245,14 @@ impl<'a> Plan<'a> {
         self.finding().map_or(&[], |finding| &finding.witness.moved)
     }
 
-    /// Whether this plan finds a call for each moved variable for which another does. Those calls are not rehearsed.
-    fn checks_same_slots(&self, other: &Self) -> bool {
-        let [own, others] = [self, other].map(|plan| probes(plan.harness, &plan.replay.last.after, plan.moved()));
-        own.iter().zip(&others).all(|(own, other)| own.is_some() || other.is_none())
+    /// The call that checks each moved variable. Those calls are not rehearsed.
+    fn probes(&self) -> Vec<Option<SlotProbe>> {
+        probes(self.harness, &self.replay.last.after, self.moved())
+    }
+
+    /// Whether this plan finds a call for each moved variable for which another plan has one.
+    fn checks_same_slots(&self, other_probes: &[Option<SlotProbe>]) -> bool {
+        self.probes().iter().zip(other_probes).all(|(own, other)| own.is_some() || other.is_none())
     }
 
     /// The plan without what its test does not need, but with the addresses of `kept`; `None` if a rehearsal cannot tell.
