@@ -32,7 +32,7 @@ pub(super) fn checks(mut project: Project, trusted: bool, checks: &mut Vec<Check
         files => Check::ok("project", format!("{root} ({layout}), {files} files")),
     });
     for warning in &project.warnings {
-        checks.push(if warning.is_advisory() {
+        checks.push(if project.is_advisory(warning) {
             Check::warning("settings", warning.to_string(), "")
         } else {
             Check::problem("settings", warning.to_string(), "correct it; until then the default is used")

@@ -67,7 +67,7 @@ pub(super) fn load(root: &Path, environment: &Environment) -> Result<Project, Pr
     }
     project.remappings = remappings.finish();
     testing::configure(&mut project, &toml);
-    project.warnings.extend(toml.into_warnings());
+    toml.add_warnings_to(&mut project);
     Ok(project)
 }
 

@@ -6,6 +6,7 @@ use super::{
     environment::Variables,
     error::ProjectError,
     foundry_keys::KEYS,
+    model::Project,
     paths::resolve,
     warning::ProjectWarning,
 };
@@ -116,10 +117,10 @@ impl Layers {
     }
 
     /// Warns about keys that are unknown or unsupported, and about wrong values.
-    pub(super) fn check(&mut self) {
+    pub(super) fn check(&self, project: &mut Project) {
         for layer in &self.layers {
-            for warning in KEYS.check(&layer.table, &layer.origin) {
-                self.warnings.push(layer.warning(warning.line, warning.message));
+            for problem in KEYS.check(&layer.table) {
+                project.warn(problem.kind, layer.warning(problem.line, problem.message));
             }
         }
     }

@@ -10,7 +10,7 @@ use super::{
     error::ProjectError,
     evm::{AMSTERDAM_LIMITS, parse_evm_version},
     foundry_layers::Layers,
-    model::CompilerConfig,
+    model::{CompilerConfig, Project},
     paths::resolve,
     solc::SolcChoice,
     warning::ProjectWarning,
@@ -48,10 +48,10 @@ impl FoundryToml {
         Ok(Self { file, root: root.to_path_buf(), layers, profile })
     }
 
-    /// The parts of the configuration that could not be used as written.
-    pub(super) fn into_warnings(mut self) -> Vec<ProjectWarning> {
-        self.layers.check();
-        self.layers.warnings
+    /// Adds a warning for each part of the configuration that could not be used as written.
+    pub(super) fn add_warnings_to(mut self, project: &mut Project) {
+        project.warnings.append(&mut self.layers.warnings);
+        self.layers.check(project);
     }
 
     /// The configured source folder. Defaults to `src`, or to `contracts` if only that folder exists.

@@ -23,7 +23,7 @@ use super::{
     remappings::Remappings,
     test_chain,
     test_config::TestConfig,
-    warning::capped,
+    warning::{WarningKind, capped},
 };
 use compilers::Compilers;
 use foundry_compilers::artifacts::EvmVersion;
@@ -69,9 +69,15 @@ pub(super) fn load(root: &Path, file: &Path, boundary: &Boundary, environment: &
         configure_tests(&mut project, tests);
         checked.push(tests.clone().nested("test.solidity"));
     }
-    let of_keys = checked.iter().flat_map(|it| keys::KEYS.check(it, file)).map(|it| (it.line, it.message));
-    // A computed value already has its warning.
-    problems.extend(of_keys.filter(|(_, message)| !message.contains(COMPUTED)));
+    for problem in checked.iter().flat_map(|table| keys::KEYS.check(table)) {
+        match problem.kind {
+            // It already has its warning.
+            WarningKind::ComputedValue => continue,
+            WarningKind::Advisory => project.advisories.push(sources.warning(problem.line, problem.message.clone())),
+            WarningKind::Mistake => {}
+        }
+        problems.push((problem.line, problem.message));
+    }
     let problems = BTreeSet::from_iter(problems).into_iter();
     project.warnings = capped(problems.map(|(line, message)| sources.warning(line, message)).collect());
     project.is_hardhat_2 = node::major_version(root, "hardhat") == Some(2);

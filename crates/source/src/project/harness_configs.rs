@@ -2,6 +2,7 @@
 
 use super::{
     crytic::{self, CryticConfig, Tool},
+    keys::KeyProblem,
     model::Project,
     warning::ProjectWarning,
 };
@@ -33,20 +34,26 @@ impl Project {
     pub fn use_harness_config(&mut self, file: &Path) -> Result<(), ProjectWarning> {
         let tool =
             if file.extension().is_some_and(|extension| extension == "json") { Tool::Medusa } else { Tool::Echidna };
-        let (config, warnings) = crytic::read(file, self.relative(file), tool)?;
+        let (config, problems) = crytic::read(file, self.relative(file), tool)?;
         self.warnings.retain(|warning| !warning.file.as_deref().is_some_and(Self::is_harness_config));
-        self.warnings.extend(warnings);
+        self.warn_about_keys(file, problems);
         self.tools.crytic = vec![Arc::new(CryticConfig { scope: String::new(), ..config })];
         self.properties = crytic::at_root(&self.tools.crytic);
         Ok(())
     }
 
+    fn warn_about_keys(&mut self, file: &Path, problems: Vec<KeyProblem>) {
+        for KeyProblem { kind, line, message } in problems {
+            self.warn(kind, ProjectWarning { file: Some(file.to_owned()), line, message });
+        }
+    }
+
     pub(super) fn read_harness_configs(&mut self) {
         for (file, tool) in crytic::find(&self.root, &self.files_and_tests()) {
             match crytic::read(&file, self.relative(&file), tool) {
-                Ok((config, warnings)) => {
+                Ok((config, problems)) => {
                     self.tools.crytic.push(Arc::new(config));
-                    self.warnings.extend(warnings);
+                    self.warn_about_keys(&file, problems);
                 }
                 Err(error) => {
                     self.warnings.push(ProjectWarning { message: error.message + "; it is ignored", ..error });

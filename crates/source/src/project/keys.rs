@@ -3,21 +3,21 @@
 
 use super::{
     document::{DocumentNode, Value},
+    javascript::COMPUTED,
     nearest::suggestion,
-    warning::{MAX_WARNINGS, ProjectWarning, capped},
+    warning::{MAX_WARNINGS, WarningKind, too_many_warnings},
 };
-use std::path::Path;
 
-const UNSUPPORTED: &str = "is not supported, so results can differ from";
-const UNKNOWN: &str = "is not a known";
+/// The words of the two advisory messages.
+pub(super) const UNSUPPORTED: &str = "is not supported, so results can differ from";
+pub(super) const UNKNOWN: &str = "is not a known";
 
-impl ProjectWarning {
-    /// Whether the warning is about an unsupported key of another tool, which need not be a mistake.
-    pub fn is_advisory(&self) -> bool {
-        // Callers may build and destructure a warning, so a field for its kind would break the released API. The messages
-        // are formatted from the same constants.
-        [UNSUPPORTED, UNKNOWN].iter().any(|words| self.message.contains(words))
-    }
+/// A key that is not used as written. The tool's reader knows its file.
+#[derive(Debug)]
+pub(super) struct KeyProblem {
+    pub(super) kind: WarningKind,
+    pub(super) line: Option<usize>,
+    pub(super) message: String,
 }
 
 /// The keys of one tool.
@@ -76,15 +76,15 @@ impl Keys {
 
 impl KeyTable {
     /// Warns about unsupported keys, wrong values and unknown keys.
-    pub(super) fn check(&self, document: &DocumentNode, file: &Path) -> Vec<ProjectWarning> {
+    pub(super) fn check(&self, document: &DocumentNode) -> Vec<KeyProblem> {
         let mut problems = Vec::new();
         self.check_table(document, "", &mut problems);
-        capped(
-            problems
-                .into_iter()
-                .map(|(line, message)| ProjectWarning { file: Some(file.to_owned()), line, message })
-                .collect(),
-        )
+        problems.truncate(MAX_WARNINGS + 1);
+        if let Some(last) = problems.get_mut(MAX_WARNINGS) {
+            last.kind = WarningKind::Mistake;
+            last.message = too_many_warnings();
+        }
+        problems
     }
 
     /// The dotted paths of all keys.
@@ -92,10 +92,11 @@ impl KeyTable {
         self.rows.iter().flat_map(|row| row.names.split_whitespace())
     }
 
-    fn check_table(&self, table: &DocumentNode, prefix: &str, problems: &mut Vec<(Option<usize>, String)>) {
+    fn check_table(&self, table: &DocumentNode, prefix: &str, problems: &mut Vec<KeyProblem>) {
         if !matches!(table.value, Value::Table(_) | Value::Nothing) {
             let subject = prefix.strip_suffix('.').map_or("the configuration".to_owned(), |key| format!("`{key}`"));
-            problems.push((table.line, format!("{subject} must be a table, not {}; it is ignored", table.describe())));
+            let message = format!("{subject} must be a table, not {}; it is ignored", table.describe());
+            problems.push(KeyProblem { kind: kind_of_wrong_value(table), line: table.line, message });
         }
         for (name, node) in table.entries().iter().filter(|(_, node)| node.value != Value::Nothing) {
             if problems.len() > MAX_WARNINGS {
@@ -103,13 +104,15 @@ impl KeyTable {
             }
             let (key, below) = (format!("{prefix}{name}"), format!("{prefix}{name}."));
             let row = self.rows.iter().find(|row| row.names.split_whitespace().any(|name| name == key));
-            let message = match row.map(|row| row.support) {
+            let (kind, message) = match row.map(|row| row.support) {
                 Some(Support::Honoured(kind)) => {
                     let Some(wrong) = kind.mismatch(node) else { continue };
-                    format!("`{key}` must be {}, not {}; it is ignored", kind.describe(), wrong.describe())
+                    let message =
+                        format!("`{key}` must be {}, not {}; it is ignored", kind.describe(), wrong.describe());
+                    (kind_of_wrong_value(wrong), message)
                 }
                 Some(Support::Unsupported { default, instead }) if !is_default(node, default) => {
-                    format!("`{key}` {UNSUPPORTED} {}'s: {instead}", self.tool)
+                    (WarningKind::Advisory, format!("`{key}` {UNSUPPORTED} {}'s: {instead}", self.tool))
                 }
                 Some(_) => continue,
                 None if self.names().any(|name| name.starts_with(&below)) => {
@@ -118,10 +121,10 @@ impl KeyTable {
                 }
                 None => {
                     let near = suggestion(name, self.names().filter_map(|name| name.strip_prefix(prefix)));
-                    format!("`{key}` {UNKNOWN} {} key and is ignored{near}", self.tool)
+                    (WarningKind::Advisory, format!("`{key}` {UNKNOWN} {} key and is ignored{near}", self.tool))
                 }
             };
-            problems.push((node.line, message));
+            problems.push(KeyProblem { kind, line: node.line, message });
         }
     }
 
@@ -144,6 +147,10 @@ impl KeyTable {
         let rows = groups.iter().map(|(status, names)| format!("| {status} | {} |\n", names.join(", ")));
         format!("| Status | Keys |\n|---|---|\n{}", rows.collect::<String>())
     }
+}
+
+fn kind_of_wrong_value(node: &DocumentNode) -> WarningKind {
+    if node.value == Value::Other(COMPUTED) { WarningKind::ComputedValue } else { WarningKind::Mistake }
 }
 
 fn is_default(node: &DocumentNode, default: &str) -> bool {

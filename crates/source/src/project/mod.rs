@@ -5,6 +5,7 @@
 mod boundary;
 mod chain;
 mod choices;
+mod compat;
 mod config;
 pub mod crytic;
 mod denied_warnings;

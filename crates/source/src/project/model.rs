@@ -13,7 +13,7 @@ use super::{
     test_config::TestConfig,
     test_filter::{Pattern, TestFilter},
     user_settings::ExtraSettings,
-    warning::ProjectWarning,
+    warning::{ProjectWarning, WarningKind},
 };
 use alloy_primitives::Address;
 use foundry_compilers::artifacts::{EvmVersion, remappings::Remapping};
@@ -121,6 +121,8 @@ pub struct Project {
     pub config: Config,
     /// The parts of the configuration that could not be used as written.
     pub warnings: Vec<ProjectWarning>,
+    /// The warnings of the kind [`WarningKind::Advisory`].
+    pub(super) advisories: Vec<ProjectWarning>,
     /// The folders to which the project's configuration may direct regression tests.
     pub(super) boundary: Boundary,
     pub(crate) tools: ToolSettings,
@@ -165,6 +167,7 @@ impl Project {
             properties: PropertyConfigs::default(),
             config: Config::default(),
             warnings: Vec::new(),
+            advisories: Vec::new(),
             boundary: Boundary::default(),
             tools: ToolSettings::default(),
             host: Some(HostAccess { root: root.to_owned(), out: root.join("out"), ..HostAccess::default() }),
@@ -179,6 +182,19 @@ impl Project {
             readable: Vec::new(),
             originals: Vec::new(),
         }
+    }
+
+    /// Whether one of the project's warnings is about an unsupported or unknown key of another tool, which need not be a mistake.
+    #[doc(hidden)]
+    pub fn is_advisory(&self, warning: &ProjectWarning) -> bool {
+        self.advisories.contains(warning)
+    }
+
+    pub(super) fn warn(&mut self, kind: WarningKind, warning: ProjectWarning) {
+        if kind == WarningKind::Advisory {
+            self.advisories.push(warning.clone());
+        }
+        self.warnings.push(warning);
     }
 
     /// Whether a warning with this code fails the project's own build.

@@ -42,7 +42,7 @@ impl Project {
     /// are relative to. The text holds `.env`, so it must not be shown.
     #[doc(hidden)]
     pub fn settings_fingerprint(&self, top: &Path) -> String {
-        let mut settings = Self { originals: Vec::new(), host: None, ..self.clone() };
+        let mut settings = Self { originals: Vec::new(), advisories: Vec::new(), host: None, ..self.clone() };
         settings.warnings.iter_mut().for_each(|warning| warning.line = None);
         let text = format!("{settings:?} {}", self.environment.dotenv);
         text.replace(r"\\", "/").replace(&slashed(top), "")

@@ -17,13 +17,28 @@ pub struct ProjectWarning {
     pub message: String,
 }
 
+/// Why a part of a configuration is ignored. A [`ProjectWarning`] has only public fields, so it cannot take one for this.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum WarningKind {
+    Mistake,
+    /// An unsupported or unknown key of another tool, which need not be a mistake.
+    Advisory,
+    /// A value that only running the configuration would give.
+    ComputedValue,
+}
+
 /// Truncates a file's warnings, and summarizes the rest in one warning.
 pub(super) fn capped(mut warnings: Vec<ProjectWarning>) -> Vec<ProjectWarning> {
     warnings.truncate(MAX_WARNINGS + 1);
     if let Some(last) = warnings.get_mut(MAX_WARNINGS) {
-        last.message = format!("more than {MAX_WARNINGS} keys are ignored; correct those above to see the others");
+        last.message = too_many_warnings();
     }
     warnings
+}
+
+/// The message of the warning that stands for all beyond [`MAX_WARNINGS`].
+pub(super) fn too_many_warnings() -> String {
+    format!("more than {MAX_WARNINGS} keys are ignored; correct those above to see the others")
 }
 
 /// `file:line: message`, as compilers write it; only the message for an editor's settings.

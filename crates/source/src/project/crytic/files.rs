@@ -7,6 +7,7 @@ use super::{
 use crate::project::{
     chain::ChainConfig,
     document::{self, DocumentNode},
+    keys::KeyProblem,
     property_config::PropertyConfigs,
     warning::ProjectWarning,
 };
@@ -48,38 +49,34 @@ pub(in crate::project) fn read(
     file: &Path,
     name: String,
     tool: Tool,
-) -> Result<(CryticConfig, Vec<ProjectWarning>), ProjectWarning> {
+) -> Result<(CryticConfig, Vec<KeyProblem>), ProjectWarning> {
     let unreadable = |line, why: String| ProjectWarning {
         file: Some(file.to_owned()),
         line,
         message: format!("cannot be read: {why}"),
     };
     let text = document::read(file).map_err(|error| unreadable(None, error.to_string()))?;
-    let (config, warnings) = parse(&text, file, tool).map_err(|(line, why)| unreadable(Some(line), why))?;
+    let (config, problems) = parse(&text, tool).map_err(|(line, why)| unreadable(Some(line), why))?;
     let scope = name.rfind('/').map_or("", |end| &name[..=end]).to_owned();
-    Ok((CryticConfig { file: name, scope, ..config }, warnings))
+    Ok((CryticConfig { file: name, scope, ..config }, problems))
 }
 
-pub(super) fn parse(
-    text: &str,
-    file: &Path,
-    tool: Tool,
-) -> Result<(CryticConfig, Vec<ProjectWarning>), (usize, String)> {
-    let (mut config, warnings) = match tool {
+pub(super) fn parse(text: &str, tool: Tool) -> Result<(CryticConfig, Vec<KeyProblem>), (usize, String)> {
+    let (mut config, problems) = match tool {
         Tool::Echidna => {
             let node = DocumentNode::from_yaml(text)?;
-            (echidna::read(Values(Some(&node))), echidna::KEYS.check(&node, file))
+            (echidna::read(Values(Some(&node))), echidna::KEYS.check(&node))
         }
         Tool::Medusa => {
             let mut node = DocumentNode::from_json_text(text)?;
             let config = medusa::read(Values(Some(&node)));
             medusa::remove_comments(&mut node);
-            (config, medusa::KEYS.check(&node, file))
+            (config, medusa::KEYS.check(&node))
         }
     };
     // Only gas bounds the time and memory of a transaction.
     config.chain.call_gas = config.chain.call_gas.min(ChainConfig::FORGE.call_gas);
-    Ok((config, warnings))
+    Ok((config, problems))
 }
 
 /// The configurations that apply to the whole project.

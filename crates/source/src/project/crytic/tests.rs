@@ -5,7 +5,7 @@ use rand_chacha::ChaCha8Rng;
 use std::path::Path;
 
 fn read(text: &str, tool: Tool) -> (CryticConfig, Vec<String>) {
-    let (config, warnings) = parse(text, Path::new("config"), tool).unwrap();
+    let (config, warnings) = parse(text, tool).unwrap();
     (config, warnings.into_iter().map(|warning| warning.message).collect())
 }
 

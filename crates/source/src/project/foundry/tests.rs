@@ -265,7 +265,9 @@ fn ignored_keys_are_named() {
     let (tree, project) = with(
         "[profile.default]\nisolat = true\nsender = 'me'\ncode_size_limit = 9\nffi = false\n//- .env\nFOUNDRY_ISOLATE=maybe",
     );
-    assert_eq!(Vec::from_iter(project.warnings.iter().map(ProjectWarning::is_advisory)), [false, true, false, true]);
+    let advisory = Vec::from_iter(project.warnings.iter().map(|warning| project.is_advisory(warning)));
+    assert_eq!(advisory, [false, true, false, true]);
+    assert_eq!(Vec::from_iter(project.warnings.iter().map(ProjectWarning::is_advisory)), advisory);
     assert_eq!(
         tree.show_warnings(&project),
         [
@@ -309,4 +311,11 @@ fn the_reference_lists_every_key() {
         hardhat::keys::KEYS.markdown()
     );
     expect_test::expect_file![concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/project-keys.md")].assert_eq(&page);
+}
+
+#[test]
+fn a_wrong_value_that_reads_like_an_advisory_is_a_mistake() {
+    let (_tree, project) = with("[profile.default]\nsender = 'is not a known'");
+    assert!(project.warnings[0].message.contains("is not a known"), "{:?}", project.warnings);
+    assert!(!project.is_advisory(&project.warnings[0]));
 }
