@@ -131,3 +131,26 @@ fn a_test_keeps_only_the_circumstances_that_its_bug_needs() {
     assert_eq!(kept("owner.send(0) && start > 1e9"), ["Prank(owner);\n        a = new", "vm.warp(1_700", "+ 2 days"]);
     assert_eq!(kept("block.number > 18_500_001 && msg.sender.balance > 5"), ["vm.roll(", "vm.deal(", "+ 2 days"]);
 }
+
+#[test]
+fn a_call_that_reverts_keeps_the_chain_id_only_if_it_can_reach_a_read_of_it() {
+    let sets_chain_id = |after_the_bug: &str| {
+        let source = format!(
+            "pragma solidity ^0.8.20;
+            contract Coin {{ uint256 paid;
+                function pay() external {{ paid++; }}
+                function domain() external view returns (uint256) {{ return block.chainid; }} }}
+            contract A {{ Coin coin = new Coin(); uint256 held;
+                function chain() internal view returns (uint256 id) {{ assembly {{ id := chainid() }} }}
+                /// #succeeds_if n <= held;
+                function spend(uint8 n) external {{ require(n < held); {after_the_bug} }} }}"
+        );
+        let place = Workplace::of_files([FOUNDRY, ("src/A.sol", &source)]);
+        let finding = place.first_found("A", |finding| finding.violation.oracle == "annotation").unwrap();
+        place.add(&finding);
+        std::fs::read_to_string(regression_path(&finding, &place.project)).unwrap().contains("vm.chainId(1)")
+    };
+    assert!(!sets_chain_id("coin.pay();"));
+    assert!(sets_chain_id("require(coin.domain() == 1);"));
+    assert!(sets_chain_id("require(chain() == 1);"));
+}

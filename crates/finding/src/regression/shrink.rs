@@ -1,6 +1,7 @@
 //! Shrinks a test as a sequence is shrunk: each circumstance, setup step and wait is left out if a [rehearsal](rehearsal) without it
 //! agrees with the finding. The sender of a call that changes state always stays, since a fix may check it.
 
+mod chain_id;
 mod rehearsal;
 
 use super::{
@@ -15,6 +16,7 @@ use bellwether_world::{
     harness::Harness,
     input::{CallbackAction, EnvStep, InstanceId, SetupStep},
 };
+use chain_id::may_read_chain_id;
 use rehearsal::{Rehearsal, RehearsalResult};
 use revm::bytecode::opcode;
 
@@ -88,8 +90,9 @@ impl Shrinker<'_> {
             world && self.script.deployer().is_some_and(|it| Signer::at(it).is_none() && !self.reacts(it));
         // The user's own choice of a chain stays.
         let is_configured = self.harness.world.genesis.chain_id() != 1;
-        let [keeps_chain, keeps_time, keeps_blocks] =
-            [opcode::CHAINID, opcode::TIMESTAMP, opcode::NUMBER].map(|opcode| !world && self.may_run(opcode));
+        let keeps_chain = !world && self.may_need_chain_id();
+        let [keeps_time, keeps_blocks] =
+            [opcode::TIMESTAMP, opcode::NUMBER].map(|opcode| !world && self.may_run(opcode));
         let changes: [&dyn Fn(&mut Needs); 7] = [
             &|it| it.chain_id = keeps_chain || is_configured,
             &|it| it.start_time = keeps_time || !clock,
@@ -112,6 +115,11 @@ impl Shrinker<'_> {
         let harness = self.harness;
         let mut programs = harness.code().iter().map(|id| harness.programs.get(*id));
         harness.has_fixed_setup() || programs.any(|program| program.has_opcode(opcode))
+    }
+
+    /// Nearly every token reads the chain id for `permit`, so only code that the last call can reach counts.
+    fn may_need_chain_id(&self) -> bool {
+        self.harness.has_fixed_setup() || self.may_run(opcode::CHAINID) && may_read_chain_id(self.harness, &self.script)
     }
 
     /// Whether an account gets the attacker's code.
