@@ -1,6 +1,7 @@
 //! Describes how an observed value differs between the actual run and the counterfactual replay.
 
 use super::{
+    account_layouts::layout_of_slot,
     slots::Slots,
     story::{name, sender},
 };
@@ -10,10 +11,13 @@ use bellwether_oracle::{
     experiment::{Amount, Asset, Divergence, magnitude},
     witness::Counterfactual,
 };
-use bellwether_world::{harness::Harness, input::InstanceId};
+use bellwether_world::{
+    harness::Harness,
+    input::{InstanceId, Sequence},
+};
 
 /// Describes the first observable that violates the relation and has a value to show.
-pub(super) fn describe(harness: &Harness, proof: &Counterfactual) -> Option<String> {
+pub(super) fn describe(harness: &Harness, sequence: &Sequence, proof: &Counterfactual) -> Option<String> {
     let account = |address: Address| sender(&|it| name(harness, it), address);
     let (actual, other) = proof.divergences.iter().find_map(|divergence| match *divergence {
         Divergence::Balance { asset, ref accounts, changes } => {
@@ -22,7 +26,7 @@ pub(super) fn describe(harness: &Harness, proof: &Counterfactual) -> Option<Stri
             Some((format!("The net gain of {} is {actual}", names.join(" and ")), format!("it is {other}")))
         }
         Divergence::Slot { account, slot, words } => {
-            let (variable, actual, other) = variable(harness, &proof.preimages, account, slot, words);
+            let (variable, actual, other) = variable(harness, sequence, &proof.preimages, account, slot, words);
             Some((format!("`{variable}` ends at {actual}"), format!("it is {other}")))
         }
         Divergence::FailedCalls(callee) => Some((
@@ -43,14 +47,15 @@ pub(super) fn describe(harness: &Harness, proof: &Counterfactual) -> Option<Stri
 /// The variable that differs between two words of a slot, and its two values.
 pub(super) fn variable(
     harness: &Harness,
+    sequence: &Sequence,
     preimages: &[Preimage],
     account: Address,
     slot: U256,
     words: [U256; 2],
 ) -> (String, String, String) {
     let (name, id) = (|address| name(harness, address), harness.calls.at(account));
-    let layout = id.and_then(|id| harness.calls.instance(id).layout.as_deref());
-    let named = Slots::new(layout, preimages, &name).describe(slot, words[0], words[1]);
+    let layout = layout_of_slot(harness, sequence, account, slot, preimages);
+    let named = Slots::new(layout.as_deref(), preimages, &name).describe(slot, words[0], words[1]);
     let (variable, first, second) = named.into_iter().next().unwrap_or_default();
     let owner = match id {
         Some(InstanceId::MAIN) => String::new(),

@@ -1,6 +1,7 @@
 //! Explains a finding from the results of its oracle's counterfactual replays.
 
 use super::{
+    account_layouts::layout_of_slot,
     compared::{Comparison, side},
     divergence, overflow, overwritten,
     revert_mismatch::RevertMismatch,
@@ -16,22 +17,22 @@ use bellwether_oracle::{
 };
 use bellwether_world::{
     harness::Harness,
-    input::{InstanceId, brief::short, print::amount},
+    input::{InstanceId, Sequence, brief::short, print::amount},
     world::{Account, World},
 };
 
 /// The explanation. Reports put the values of the failed comparison before it, if they are known.
-pub(super) fn because(harness: &Harness, witness: &Witness, comparison: &Comparison) -> String {
+pub(super) fn because(harness: &Harness, sequence: &Sequence, witness: &Witness, comparison: &Comparison) -> String {
     // The other grounds state the values themselves.
     let proof = witness
         .counterfactual
         .as_ref()
         .filter(|_| matches!(witness.values, Grounds::Always(_) | Grounds::Taken { .. }));
-    let mut sentences = Vec::from_iter(proof.and_then(|proof| divergence::describe(harness, proof)));
+    let mut sentences = Vec::from_iter(proof.and_then(|proof| divergence::describe(harness, sequence, proof)));
     sentences.extend(witness.blame.iter().map(|blame| blame.loss.clone()));
-    sentences.extend(witness.culprit.as_ref().and_then(|culprit| describe_culprit(harness, culprit)));
+    sentences.extend(witness.culprit.as_ref().and_then(|culprit| describe_culprit(harness, sequence, culprit)));
     sentences.extend(witness.proof.clone());
-    sentences.push(describe_grounds(harness, &witness.values, comparison));
+    sentences.push(describe_grounds(harness, sequence, &witness.values, comparison));
     sentences.extend(witness.annotation.as_ref().and_then(|it| super::annotation::parts(it, harness)));
     if matches!(witness.values, Grounds::Wraps(_)) && witness.caveats.is_empty() {
         sentences.push("Every user can do it.".to_owned());
@@ -52,20 +53,20 @@ pub(super) fn because(harness: &Harness, witness: &Witness, comparison: &Compari
 }
 
 /// `None` for a slot without a name.
-fn describe_culprit(harness: &Harness, culprit: &Culprit) -> Option<String> {
+fn describe_culprit(harness: &Harness, sequence: &Sequence, culprit: &Culprit) -> Option<String> {
     match culprit {
         Culprit::EmptyHook { hook, caller } => Some(format!("`{hook}` is empty, so anyone can call `{caller}`.")),
         Culprit::UnresetSlot { account, slot, preimages } => {
-            let layout = harness.calls.instance(harness.calls.at(*account)?).layout.as_deref();
+            let layout = layout_of_slot(harness, sequence, *account, *slot, preimages);
             let name = |address| story::name(harness, address);
-            let slots = Slots::new(layout, preimages, &name);
+            let slots = Slots::new(layout.as_deref(), preimages, &name);
             let [(variable, _)] = &slots.values(*slot, U256::ZERO)[..] else { return None };
             Some(format!("The call pays `{variable}`, and does not reset it."))
         }
     }
 }
 
-fn describe_grounds(harness: &Harness, grounds: &Grounds, comparison: &Comparison) -> String {
+fn describe_grounds(harness: &Harness, sequence: &Sequence, grounds: &Grounds, comparison: &Comparison) -> String {
     match grounds {
         Grounds::Always(sentence) => (*sentence).to_owned(),
         Grounds::Compared(left, right) if comparison.values.is_empty() => {
@@ -78,7 +79,7 @@ fn describe_grounds(harness: &Harness, grounds: &Grounds, comparison: &Compariso
             story::name(harness, *accepted).unwrap_or_else(|| accepted.to_string())
         ),
         Grounds::Broken { expected, ended, .. } => broken(harness, *expected, ended),
-        Grounds::Wraps(difference) => overflow::because(harness, difference),
+        Grounds::Wraps(difference) => overflow::because(harness, sequence, difference),
         Grounds::Overwrites(overwriting) => overwritten::because(harness, overwriting),
         Grounds::InSetup => "It fails during setup, so the contract cannot be deployed this way.".to_owned(),
         Grounds::OtherArguments(other) => {
@@ -93,7 +94,7 @@ fn describe_grounds(harness: &Harness, grounds: &Grounds, comparison: &Compariso
              stale state. Update state before the external call, or add a reentrancy guard.",
             amount(*gain)
         ),
-        Grounds::OutOfOrder(found) => out_of_order(harness, found),
+        Grounds::OutOfOrder(found) => out_of_order(harness, sequence, found),
         Grounds::Taken { share, only_first, .. } => {
             let attacker =
                 if *only_first { "The first unprivileged account to call" } else { "Any unprivileged account" };
@@ -139,13 +140,13 @@ fn describe_grounds(harness: &Harness, grounds: &Grounds, comparison: &Compariso
 }
 
 /// Describes the state that a reentrant call leaves, or the stale value that it reads.
-fn out_of_order(harness: &Harness, found: &OutOfOrder) -> String {
+fn out_of_order(harness: &Harness, sequence: &Sequence, found: &OutOfOrder) -> String {
     match found {
         OutOfOrder::Left { account, slot, left, in_turn, preimages } => {
-            let id = harness.calls.at(*account);
-            let layout = id.and_then(|id| harness.calls.instance(id).layout.as_deref());
+            let layout = layout_of_slot(harness, sequence, *account, *slot, preimages);
             let name = |address: Address| story::name(harness, address);
-            let described = Slots::new(layout, preimages, &name).describe(*slot, *in_turn, *left).into_iter().next();
+            let described =
+                Slots::new(layout.as_deref(), preimages, &name).describe(*slot, *in_turn, *left).into_iter().next();
             let (variable, in_turn, left) = described.unwrap_or_else(|| {
                 let [in_turn, left] = [in_turn, left].map(|word| short(&number(*word)));
                 (format!("slot {slot:#x}"), in_turn, left)

@@ -6,6 +6,7 @@
 //!
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
+mod account_layouts;
 mod annotation;
 mod behind_proxy;
 mod compared;

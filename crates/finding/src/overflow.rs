@@ -5,10 +5,13 @@ use alloy_primitives::U512;
 use bellwether_evm::evm::{Exact, Wrap};
 use bellwether_oracle::oracle::{Arrival, Difference};
 use bellwether_source::compile::{IntegerType, OperationKind};
-use bellwether_world::{harness::Harness, input::brief::short};
+use bellwether_world::{
+    harness::Harness,
+    input::{Sequence, brief::short},
+};
 
 /// Explains the overflow in two sentences.
-pub(super) fn because(harness: &Harness, difference: &Difference) -> String {
+pub(super) fn because(harness: &Harness, sequence: &Sequence, difference: &Difference) -> String {
     let Difference { wrap, arrival, .. } = difference;
     let ty = type_name(wrap.ty);
     let nearest = number(Exact::of(wrap.saturated(), wrap.ty));
@@ -19,7 +22,8 @@ pub(super) fn because(harness: &Harness, difference: &Difference) -> String {
             format!("It is compared with 0, and no {ty} is below that: the condition holds, whatever is subtracted.")
         }
         Arrival::Stored { address, slot, wrapped, exact } => {
-            let (name, exact, wrapped) = variable(harness, &difference.preimages, address, slot, [exact, wrapped]);
+            let (name, exact, wrapped) =
+                variable(harness, sequence, &difference.preimages, address, slot, [exact, wrapped]);
             format!("`{name}` becomes {wrapped}; with {instead} it becomes {exact}.")
         }
         Arrival::Paid => format!("With {instead} the call pays another amount."),

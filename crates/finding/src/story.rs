@@ -3,6 +3,7 @@
 
 use super::escape::{code_span, escape_markdown};
 use super::{
+    account_layouts::{Delegations, declares},
     loops::Loop,
     revert_mismatch::RevertMismatch,
     signatures::decoded_error,
@@ -209,12 +210,15 @@ pub(super) fn describe_steps(
     // An upgrade and the calls before it are part of the counterexample.
     let setup_steps = harness.history_start(sequence.setup.steps()).unwrap_or(sequence.setup.steps().len());
     let mut preimages = Vec::new();
+    let mut delegations = Delegations::default();
     let created = RefCell::new(CreatedNames::default());
     let name = |address: Address| created.borrow().account(harness, address);
     harness.run(executor, sequence, |step| {
         preimages.extend(step.executor.observation().preimages.iter().cloned());
         created.borrow_mut().record(harness, step.after);
-        let (slots, changes) = changes(harness, &preimages, step, &created.borrow(), &name).into_iter().unzip();
+        delegations.record(harness, step);
+        let (slots, changes) =
+            changes(harness, &preimages, step, &created.borrow(), &delegations, &name).into_iter().unzip();
         each(step, slots, &name);
         story.steps.push(StoryStep {
             call: match step.action {
@@ -249,13 +253,14 @@ fn changed_slots(step: &harness::ExecutedStep<'_>) -> Vec<SlotChange> {
     changes.filter(|(_, _, before, after)| before != after).collect()
 }
 
-/// The changes of a step: storage by variable name, in the layout of the instance that owns it, then the balances of
+/// The changes of a step: storage by variable name, in the layout of its instance or implementation, then the balances of
 /// instances. Contracts that a failed call created have no names, and are left out.
 fn changes(
     harness: &Harness,
     preimages: &[Preimage],
     step: &harness::ExecutedStep<'_>,
     created: &CreatedNames,
+    delegations: &Delegations,
     name: &dyn Fn(Address) -> Option<String>,
 ) -> Vec<(Option<SlotAccess>, Change)> {
     let mut changes = Vec::new();
@@ -270,6 +275,11 @@ fn changes(
         if failed && kind.is_none() {
             continue;
         }
+        let delegated = delegations.layout(harness, address, slot, preimages);
+        let layout = match &delegated {
+            Some(delegated) if layout.is_none_or(|own| !declares(own, slot, preimages)) => Some(&**delegated),
+            _ => layout,
+        };
         let named = Slots::new(layout, preimages, name).describe(slot, before, after);
         changes.extend(named.into_iter().map(|(name, before, after)| {
             (Some(SlotAccess { address, slot }), Change { name: format!("{}{name}", owner(address)), before, after })

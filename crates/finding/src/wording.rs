@@ -1,4 +1,4 @@
-//! Puts a confirmed violation into words: its title, its message and its comparison. Nothing is executed or decided here.
+//! Puts a confirmed violation into words: its title, its message and its comparison. Nothing is decided here.
 
 use super::{
     behind_proxy,
@@ -53,7 +53,7 @@ pub(super) fn finding(
         level: level.max(witness.most()),
         most: witness.most(),
         ignored: ignored(&harness.build, &violation, &[]),
-        because: because(harness, &witness, &comparison),
+        because: because(harness, &sequence, &witness, &comparison),
         witness: Arc::new(witness),
         comparison,
         contract: harness.compiled().name.clone(),

@@ -79,6 +79,6 @@ fn assuming(finding: Finding, needed: Vec<Assumption>) -> Finding {
     let mut witness = Witness::clone(&finding.witness);
     needed.into_iter().for_each(|it| witness.assume(it));
     let most = finding.most.max(witness.most());
-    let because = because(&finding.harness, &witness, &finding.comparison);
+    let because = because(&finding.harness, &finding.sequence, &witness, &finding.comparison);
     Finding { level: finding.level.max(most), most, because, witness: Arc::new(witness), ..finding }
 }
