@@ -7,7 +7,8 @@ use crate::{
 use alloy_primitives::U256;
 use bellwether_evm::evm::SlotAccess;
 use bellwether_oracle::witness::{BaseRevision, CallResult, ProxyFault, UnsetEffect, Witness};
-use bellwether_source::project::Level;
+use bellwether_source::{names::is_called_initializer, project::Level};
+use bellwether_syntax::Tree;
 use bellwether_world::{
     harness::{Harness, ProxyWorld},
     input::{
@@ -59,6 +60,10 @@ pub(crate) fn qualify(harness: &Harness, witness: &mut Witness, last: Option<&Tr
         witness.caveats.extend(setter.map(|setter| (Level::Information, format!("the upgrade may call `{setter}`"))));
         witness.caveats.extend(guessed_migration(harness).map(|reason| (Level::Warning, reason)));
     }
+    let own = harness.build.semantics().definition_of(harness.compiled());
+    if let Some(base) = contract_to_fix(harness, witness).filter(|contract| *contract != own) {
+        hints.push(format!("A fix in `{}` covers all its heirs.", base.name()));
+    }
     if proxied.world == ProxyWorld::FromBase {
         witness.base = proxied.old.as_ref().map(|old| BaseRevision::of(old.is_deployed));
     }
@@ -66,6 +71,28 @@ pub(crate) fn qualify(harness: &Harness, witness: &mut Witness, last: Option<&Tr
         witness.caveats.push((Level::Warning, (*doubt).to_owned()));
     }
     witness.hint = (!hints.is_empty()).then(|| hints.join(" "));
+}
+
+/// The project's most basic contract that can set an unset variable for all its heirs: it inherits the variable and, if it has to
+/// call an initializer, has one of its own. `None` for a finding that is reported at the variable's declaration.
+pub(crate) fn contract_to_fix<'a>(harness: &'a Harness, witness: &Witness) -> Option<Tree<'a>> {
+    let Some(ProxyFault::Unset { variable, .. }) = &witness.proxy_fault else { return None };
+    let UnsetVariable { declaration, cause, .. } = harness.proxied()?.unset.get(*variable)?;
+    let build = &harness.build;
+    let lacks_call = matches!(cause, UnsetCause::UncalledInitializer(_));
+    if !lacks_call && !build.source(declaration.0).foreign {
+        return None;
+    }
+    let semantics = build.semantics();
+    let declarer = semantics.around(*declaration).enclosing_contract();
+    semantics.view(harness.compiled()).bases.into_iter().rev().find(|base| {
+        let inherits_variable = *base != declarer && semantics.with_bases(*base).contains(&declarer);
+        inherits_variable && !build.source(base.source()).foreign && (!lacks_call || has_initializer(*base))
+    })
+}
+
+fn has_initializer(contract: Tree<'_>) -> bool {
+    contract.definitions().any(|member| member.as_function().is_some() && is_called_initializer(member.name()))
 }
 
 /// Why the migration may differ from the project's.

@@ -1,13 +1,13 @@
 //! Deduplicates findings. A bug that is found through several contracts, such as children of one base, or by several
 //! oracles, is reported once.
 
-use super::model::Finding;
+use super::{behind_proxy::contract_to_fix, model::Finding};
 use bellwether_oracle::{
     experiment::Law,
-    oracle::{Cause, PlaceKind, is_recomputed, sample_index, traits},
+    oracle::{Cause, Place, PlaceKind, head_place, is_recomputed, sample_index, traits},
 };
 use bellwether_source::{
-    compile::{SourceRange, Span},
+    compile::{ContractId, SourceRange, Span},
     project::Level,
 };
 use bellwether_world::{
@@ -40,6 +40,21 @@ pub fn distinct<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
     reported
 }
 
+impl Finding {
+    /// The violation's location, and each other at which [`distinct`] may report the same bug for another contract.
+    pub fn duplicate_places(&self) -> Vec<Place> {
+        let own = self.violation.place;
+        let Some(base) = contract_to_fix(&self.harness, &self.witness) else { return vec![own] };
+        let build = &self.harness.build;
+        let semantics = build.semantics();
+        let is_heir = |id: &ContractId| {
+            let bases = semantics.bases_of(build.contract(*id));
+            bases.iter().any(|(source, declared)| *source == base.source() && declared.name == base.name())
+        };
+        build.contract_ids().filter(is_heir).map(|heir| head_place(build, heir)).chain([own]).collect()
+    }
+}
+
 /// Findings with the same key are duplicates.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct BugKey<'a> {
@@ -54,14 +69,20 @@ impl<'a> BugKey<'a> {
     fn of(finding: &'a Finding) -> Self {
         // One line of a dependency is one finding, whichever contracts call it.
         let place = finding.own_place();
+        let (source, span) = range_to_fix(finding).unwrap_or((place.source, place.span));
         let oracle = finding.violation.oracle;
         Self {
-            file: &finding.harness.build.source(place.source).name,
-            span: place.span,
+            file: &finding.harness.build.source(source).name,
+            span,
             oracle,
             attack: traits(oracle).is_sampled.then_some(finding.violation.cause),
         }
     }
+}
+
+/// The contract to fix, for a finding that each of its heirs has at its own head.
+fn range_to_fix(finding: &Finding) -> Option<SourceRange> {
+    contract_to_fix(&finding.harness, &finding.witness)?.range()
 }
 
 /// Of several duplicates, the one with the lowest rank is reported. The fields are compared from top to bottom.
@@ -116,7 +137,8 @@ fn realism(finding: &Finding) -> WorldSource {
 fn is_in_fuzzed_contract(finding: &Finding) -> bool {
     let contract = finding.harness.compiled();
     let place = finding.violation.place;
-    contract.source == place.source && contract.span.contains(place.span)
+    let (source, span) = range_to_fix(finding).unwrap_or((place.source, place.span));
+    contract.source == source && contract.span.contains(span)
 }
 
 /// Whether the failure is in a test function, or in the setup of a test contract.

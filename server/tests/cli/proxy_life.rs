@@ -1,6 +1,9 @@
 //! A proxy's life: templates, successors, migrations, and one finding for each loss.
 
-use crate::proxies::{UUPS, check, contract, notes, project, upgrade};
+use crate::{
+    proxies::{UUPS, check, contract, notes, project, upgrade},
+    support::executable,
+};
 use serde_json::Value;
 
 fn serious(report: &Value) -> Vec<String> {
@@ -193,4 +196,38 @@ fn a_renamed_placeholder_with_a_getter_is_information() {
     };
     assert_eq!(level("uint public fee;", &contract("A", "", "uint public feeDeprecated;")), "information");
     assert_eq!(level("uint public fee;", &contract("A", "cap = 5;", "uint public cap;")), "warning");
+}
+
+#[test]
+fn the_slots_of_a_projects_own_proxy_have_the_names_of_its_implementation() {
+    let proxy = ROUTER.split("contract Router is").next().unwrap();
+    let router = "contract Router { uint8 count; mapping(address => uint) held;
+        function add() external { count += 1; held[msg.sender] += 1; }
+        function take() external { unchecked { count -= 1; } }
+        function audit() external view { assert(count != 2 || held[msg.sender] == 0); } }";
+    let repository = project(&format!("{proxy}{router}"));
+    let arguments = "fuzz --contract RouterProxy --workers 1 --seed 1 --executions 4000".split(' ');
+    let output = executable().args(arguments).current_dir(repository.0.root()).output().unwrap();
+    let text = String::from_utf8(output.stdout).unwrap();
+    for named in ["count: 1 → 2", "held[", "`count` becomes 255"] {
+        assert!(text.contains(named), "{named}\n{text}");
+    }
+    assert!(!text.contains("slot 0x"), "{text}");
+}
+
+#[test]
+fn an_uncalled_initializer_is_reported_once_for_each_contract_that_must_call_it() {
+    let fees = "abstract contract Fees is Initializable { uint fee;
+        function __Fees_init() internal onlyInitializing { fee = 30; }
+        function cost(uint32 amount) external view returns (uint) { return amount * fee; } }\n";
+    let with_fees = |name: &str| contract(name, "", "").replace("is Initializable", "is Fees");
+    let heirs = "contract Left is Shop { uint public left; }\ncontract Right is Shop { uint public right; }\n";
+    let report = check(
+        &project(&format!("{fees}abstract {}{heirs}{}", with_fees("Shop"), with_fees("Stall"))),
+        &["warning Left: `fee` is not set behind a proxy", "warning Stall: `fee` is not set behind a proxy"],
+    );
+    let because = report["findings"][0]["because"].as_str().unwrap();
+    assert!(because.contains("A fix in `Shop` covers all its heirs."), "{because}");
+    let right = report["contracts"].as_array().unwrap().iter().find(|contract| contract["name"] == "Right").unwrap();
+    assert_eq!(right["verdict"]["summary"], "1 finding", "{right}");
 }

@@ -354,7 +354,11 @@ impl Worlds<'_> {
         let findings =
             self.sessions().iter().filter(|session| !session.is_outdated).flat_map(|session| session.findings());
         let own = findings.filter(|finding| finding.is_serious() && ends_in_own_contract(finding));
-        own.map(|finding| (finding.violation.oracle, finding.violation.place)).collect()
+        let mut failures = Vec::new();
+        for finding in own {
+            failures.extend(finding.duplicate_places().into_iter().map(|place| (finding.violation.oracle, place)));
+        }
+        failures
     }
 
     /// Coverage counts from every session, as it does for lines, so that lenses, gutter and hovers agree.

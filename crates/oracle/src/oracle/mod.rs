@@ -54,7 +54,7 @@ pub use self::{
     layout_change::{LAYOUT_CHANGE, is_recomputed, layout_change, namespace_fault, proxy_overlap},
     layout_collision::LAYOUT_COLLISION,
     property::flipped_step,
-    proxy_state::{LostState, PROXY_STATE, open_reinitializer, refused_migration},
+    proxy_state::{LostState, PROXY_STATE, head_place, open_reinitializer, refused_migration},
     registry::{SAMPLED, all, enabled, find, is_attack, is_stated, only, sample_index, sampled, traits},
     slot_collision::SLOT_COLLISION,
     traits::{Traits, UserCheck},

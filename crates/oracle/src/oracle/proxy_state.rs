@@ -20,7 +20,10 @@ use crate::{
     witness::{Cause, Grounds, Place, PlaceKind, ProxyFault, Violation},
 };
 use bellwether_evm::evm::Status;
-use bellwether_source::{compile::Span, project::Level};
+use bellwether_source::{
+    compile::{Build, ContractId, Span},
+    project::Level,
+};
 use bellwether_world::{
     harness::Harness,
     input::{CallId, CallTable, InstanceId, Transaction},
@@ -59,6 +62,13 @@ impl LostState {
             blocks_users: !loss.actual.succeeded() && harness.calls.function(call.call).can_change_state(),
         })
     }
+}
+
+/// A contract's declaration up to its name. The name alone is the place of a dependency's function that loses state.
+pub fn head_place(build: &Build, id: ContractId) -> Place {
+    let contract = build.contract(id);
+    let span = Span::new(contract.span.start, build.name_span(id).end);
+    Place { source: contract.source, span, kind: PlaceKind::Span }
 }
 
 /// The violation of a migration that the upgraded proxy refuses.
@@ -140,9 +150,7 @@ fn place_of(harness: &Harness, variable: &UnsetVariable) -> Place {
     if !harness.build.source(source).foreign && !matches!(variable.cause, UnsetCause::UncalledInitializer(_)) {
         return Place { source, span, kind: PlaceKind::Span };
     }
-    // The name alone is the place of a dependency's function that loses state.
-    let name = contract_place(harness);
-    Place { span: Span::new(harness.compiled().span.start, name.span.end), ..name }
+    head_place(&harness.build, harness.contract)
 }
 
 /// The declaration of the lost variable, since one cause changes many getters. Otherwise the function.
