@@ -357,12 +357,44 @@ fn a_regression_test_covers_members_that_swap_within_a_slot() {
 }
 
 #[test]
+fn each_of_two_swapped_variables_has_a_regression_test() {
+    let roles = "struct Role { mapping(address => bool) members; bytes32 admin; } mapping(bytes32 => Role) private roles;
+        function hasRole(bytes32 role, address account) external view returns (bool) { return roles[role].members[account]; }";
+    let lock = "uint256 private status; function enter() external { require(status != 2); status = 1; }";
+    let old = vault(&format!("{lock}\n{roles}"));
+    let mut upgraded = Upgraded::start(&old);
+    let found = upgraded.to(&vault(&format!("{roles}\n{lock}")));
+    assert_eq!(found.len(), 2, "{}", told(&found));
+    let project = upgraded.sandbox.project();
+    let tests = Vec::from_iter(found.iter().map(|finding| regression_test(finding, &project, None).unwrap()));
+    let text = tests[0].change.apply("");
+    assert!(text.contains("vault.hasRole("), "{text}");
+
+    std::fs::create_dir_all(tests[0].path.parent().unwrap()).unwrap();
+    std::fs::write(&tests[0].path, &text).unwrap();
+    assert_eq!(forge_test(&upgraded.sandbox.root(), &[SOLC], &[]).failed.len(), 1, "{text}");
+    upgraded.sandbox.write("src/Vault.sol", &old);
+    let green = forge_test(&upgraded.sandbox.root(), &[SOLC], &[]);
+    assert_eq!((green.passed.len(), green.failed.len()), (1, 0), "{}\n{text}", green.output);
+}
+
+#[test]
 fn a_rename_is_information_if_the_variable_keeps_its_meaning() {
     let level = |before: &str, after: &str| Upgraded::start(&vault(before)).to(&vault(after))[0].level.name();
     let getter = "uint256 private heat; function read() external view returns (uint256) { return heat; }";
     assert_eq!(level(getter, &getter.replace("heat", "degrees")), "information");
     assert_eq!(level(getter, "uint256 private unused; function initialize() external { unused = 1; }"), "information");
     assert_eq!(level(getter, "uint256 private deadline; function extend() external { deadline += 1; }"), "warning");
+
+    let scheduled = |result: &str| {
+        format!(
+            "uint256 public lastRate; uint256 nextRate; uint256 startsAt;
+            function schedule(uint256 to, uint256 at) external {{ lastRate = nextRate; nextRate = to; startsAt = at; }}
+            function rate() external view returns (uint256) {{ return block.timestamp >= startsAt ? nextRate : {result}; }}"
+        )
+    };
+    assert_eq!(level("uint256 public rate;", &scheduled("lastRate")), "information");
+    assert_eq!(level("uint256 public rate;", &scheduled("0")), "warning");
 }
 
 #[test]

@@ -7,7 +7,7 @@ use super::{
     renames, report, stranded, table,
 };
 use crate::model::{Discovery, Finding};
-use bellwether_evm::code::{ChangeKind, Clash, Layout, LayoutChange, upgrade_layouts};
+use bellwether_evm::code::{ChangeKind, Clash, Layout, LayoutChange, StorageField, upgrade_layouts};
 use bellwether_oracle::{oracle::layout_change, witness::Witness};
 use bellwether_source::{
     compile::{Contract, SourceRange},
@@ -153,7 +153,7 @@ impl LayoutComparison<'_> {
         }
         let clashes: Vec<Clash> = group.iter().flat_map(|change| self.old.clashes(&self.new, change)).collect();
         let clashes: Vec<Clash> = clashes.into_iter().filter(is_other).collect();
-        let kept: Vec<Clash> = group.iter().flat_map(|change| self.old.kept(&self.new, change)).collect();
+        let kept: Vec<Clash> = group.iter().flat_map(|change| self.kept(change)).collect();
         let claim = self.claim(group, &clashes, &kept, upgrade.as_deref_mut());
         let is_only_a_name = group[0].kind == ChangeKind::Renamed && self.is_new_name(&group[0]);
         let renamed = upgrade.filter(|_| is_only_a_name && group.len() == 1);
@@ -173,6 +173,25 @@ impl LayoutComparison<'_> {
         // The test of an old slot checks a single variable.
         let moved = Some(moved::among(&kept)).filter(|moved| moved.len() > 1 || old_slot.is_none()).unwrap_or_default();
         Finding { witness: Arc::new(Witness { old_slot, moved, layouts, ..Witness::default() }), ..finding }
+    }
+
+    /// Pairs the old and the new place of each part of a change's new variable.
+    fn kept(&self, change: &LayoutChange) -> Vec<Clash> {
+        let before = self.old_namesake(change).or(change.before);
+        self.old.kept(&self.new, &LayoutChange { before, ..change.clone() })
+    }
+
+    /// The old index of a variable that has taken another's place. The comparison aligns variables in their order, so it shows
+    /// one that has passed others as a replacement or an insertion, and not as a move.
+    fn old_namesake(&self, change: &LayoutChange) -> Option<usize> {
+        if !matches!(change.kind, ChangeKind::Replaced | ChangeKind::Renamed | ChangeKind::Inserted) {
+            return None;
+        }
+        let namespace = change.namespace.as_deref();
+        let variable = &self.new.fields_of(namespace)[change.after?];
+        // Several bases may each have a gap, or a private variable, of one name.
+        let [old, new] = [&self.old, &self.new].map(|layout| only_index(layout.fields_of(namespace), &variable.name));
+        if new.is_none() || variable.is_gap() { None } else { old }
     }
 
     /// Whether a deleted variable has in truth been moved.
@@ -314,6 +333,12 @@ impl LayoutComparison<'_> {
             _ => "Add new variables after all others, or take their slots from the end of a gap.".to_owned(),
         }
     }
+}
+
+/// The index of the variable with this name, if no other has it.
+fn only_index(fields: &[StorageField], name: &str) -> Option<usize> {
+    let first = fields.iter().position(|field| field.name == name)?;
+    fields[first + 1..].iter().all(|field| field.name != name).then_some(first)
 }
 
 fn reads(clash: &Clash) -> String {

@@ -2,13 +2,18 @@
 
 use super::{
     moved::marker,
-    proof::{Part, Upgrade, Word, plain_call, sample_arguments},
+    proof::{Part, Returned, Running, Upgrade, Word, accessed_slots, plain_call, sample_arguments},
 };
 use alloy_primitives::U256;
 use bellwether_evm::{code::Clash, evm::Status};
 use bellwether_source::compile::SourceRange;
 use bellwether_syntax::Tree;
-use bellwether_world::{harness::Harness, input::FunctionKind, world::is_initializer};
+use bellwether_world::{
+    harness::Harness,
+    input::{FunctionKind, Transaction},
+    world::is_initializer,
+};
+use std::collections::BTreeSet;
 
 /// Why a renamed variable still means what it did. `parts` pairs its parts under the old and the new name.
 pub(super) fn why_harmless(upgrade: &mut Upgrade<'_>, parts: &[Clash]) -> Option<String> {
@@ -26,15 +31,39 @@ fn shared_getter(upgrade: &mut Upgrade<'_>, part: &Clash) -> Option<String> {
     let rest = upgrade.before.stored(&word) & !word.mask;
     let values = [rest | marker(&part.before) << word.mask.trailing_zeros(), rest];
     let old = upgrade.before.harness;
-    let mut views =
+    let views =
         old.interface().functions.iter().filter(|it| it.kind == FunctionKind::Function && !it.can_change_state());
-    views.find_map(|view| {
+    for view in views {
         let old_call = plain_call(view, sample_arguments(view));
-        let call = upgrade.after.same(&old_call, old)?;
-        let was = values.map(|value: U256| Part::WHOLE.of(&upgrade.before.call_with(&old_call, &word, value)));
-        let is = values.map(|value| Part::WHOLE.of(&upgrade.after.call_with(&call, &word, value)));
-        (was[0].status == Status::Success && was[0] != was[1] && was == is).then(|| upgrade.after.format_call(&call))
-    })
+        let Some(call) = upgrade.after.same(&old_call, old) else { continue };
+        let was = results(&mut upgrade.before, &old_call, &word, values);
+        if was[0].status != Status::Success || was[0] == was[1] {
+            continue;
+        }
+        if results(&mut upgrade.after, &call, &word, values) == was {
+            return Some(upgrade.after.format_call(&call));
+        }
+        // The new version may return the variable only while a new one is set, such as the time of a pending change.
+        for slot in newly_read_slots(upgrade) {
+            let state = upgrade.after.state.with_slot(upgrade.after.main(), slot, U256::MAX);
+            if results(&mut Running::at(upgrade.after.harness, state), &call, &word, values) == was {
+                return Some(upgrade.after.format_call(&call));
+            }
+        }
+    }
+    None
+}
+
+/// The result of a call while each of two values is stored.
+fn results(running: &mut Running<'_>, call: &Transaction, word: &Word, values: [U256; 2]) -> [Returned; 2] {
+    values.map(|value| Part::WHOLE.of(&running.call_with(call, word, value)))
+}
+
+/// The slots that the last call of the new version read, and that of the old version did not.
+fn newly_read_slots(upgrade: &Upgrade<'_>) -> BTreeSet<U256> {
+    let [old, new] = [&upgrade.before, &upgrade.after]
+        .map(|running| BTreeSet::from_iter(accessed_slots(&running.executor, running.main())));
+    &new - &old
 }
 
 /// Whether no function but an initializer uses a variable. A value that an initializer sets for a getter is in use.
