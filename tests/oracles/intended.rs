@@ -153,3 +153,25 @@ fn a_queued_call_that_reverts_is_not_the_executors_fault() {
     check_with(target, members, "queue(0x3bccbbc9); run()", "");
     check_with(target, members, "direct()", "warning[requirement]");
 }
+
+#[test]
+fn a_rebasing_token_may_round_less_than_a_share_down_to_nothing() {
+    let members = |body: &str| {
+        format!(
+            "mapping(address => uint) shares; mapping(address => mapping(address => uint)) public allowance; uint rate = 1e25;
+            event Transfer(address indexed from, address indexed to, uint n);
+            constructor() {{ shares[msg.sender] = 100; }}
+            function balanceOf(address it) external view returns (uint) {{ return shares[it] * rate / 1e18; }}
+            function move(address to, uint count) internal {{ shares[msg.sender] -= count; shares[to] += count; }}
+            function transfer(address to, uint n) external returns (bool) {{
+                uint count = n * 1e18 / rate; {body} emit Transfer(msg.sender, to, n); return true; }}"
+        )
+    };
+    let sound = members("require(count <= shares[msg.sender]); move(to, count);");
+    check(&sound, "transfer(bob, 5000000)", "");
+    check(&sound, "alice: transfer(bob, 5000000)", "");
+    let ignores_overdrafts = members("if (count <= shares[msg.sender]) move(to, count);");
+    check(&ignores_overdrafts, "transfer(bob, 2000000000)", "warning[token-standard]");
+    let moves_nothing = members("require(count <= shares[msg.sender]);");
+    check(&moves_nothing, "transfer(bob, 50000000)", "warning[token-standard]");
+}

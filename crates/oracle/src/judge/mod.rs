@@ -24,6 +24,7 @@ pub(crate) mod operands;
 pub(crate) mod privilege;
 pub(crate) mod restrictions;
 pub mod reverts;
+pub(crate) mod rounding;
 mod search;
 pub(crate) mod settings;
 pub(crate) mod signatures;

@@ -108,7 +108,7 @@ pub(crate) fn idle_pause(lab: &mut Lab<'_>, last: &Run) -> Judgement {
 }
 
 /// The transfer of a token between two actors that a successful call logs.
-fn moved(run: &Run, token: Address) -> Option<Transfer> {
+pub(super) fn moved(run: &Run, token: Address) -> Option<Transfer> {
     let is_it = |it: &Transfer| {
         it.asset.token() == Some(token)
             && !it.amount.is_zero()

@@ -15,6 +15,7 @@ use crate::{
         caveats::leaves_balances_to_mock,
         first_violation, judged,
         restrictions::{bypassed_lock, idle_pause},
+        rounding::is_less_than_a_share,
     },
     witness::{
         Assumption, Cause,
@@ -99,6 +100,9 @@ impl Oracle for TokenStandard {
                     broken
                 });
                 let Some((rule, law, breach)) = broken else { return has_held.then_some(Held(())) };
+                if is_less_than_a_share(trial, &run) {
+                    return None;
+                }
                 if law.demands_success() || matches!(law.effect(), Some((Effect::Answer(_), _))) {
                     trial.witness.assume(Assumption::RevertingSetup);
                 }
