@@ -145,6 +145,77 @@ fn a_new_function_is_bound_by_the_rules() {
     }
 }
 
+/// No function raises `index`, so no rewards ever flow.
+static LOCKUPS: LazyLock<Base> = LazyLock::new(|| {
+    Base::of(
+        "pragma solidity ^0.8.20;
+contract Lockups {
+    uint index;
+    mapping(address => uint) points;
+    mapping(address => uint[2]) lockups;
+    mapping(address => uint) seen;
+    mapping(address => uint) earned;
+    mapping(address => uint) debt;
+    function settle(address user) internal { earned[user] += points[user] * (index - seen[user]); seen[user] = index; }
+    function rebook(address user) internal { debt[user] = points[user] * index; }
+    function lock(bool isLong) external payable {
+        settle(msg.sender);
+        lockups[msg.sender][isLong ? 1 : 0] += msg.value; points[msg.sender] += msg.value;
+        rebook(msg.sender);
+    }
+    function unlock(bool isLong) external {
+        uint amount = lockups[msg.sender][isLong ? 1 : 0];
+        settle(msg.sender);
+        delete lockups[msg.sender][isLong ? 1 : 0]; points[msg.sender] -= amount;
+        rebook(msg.sender);
+        payable(msg.sender).transfer(amount);
+    }
+    // New functions.
+}",
+    )
+});
+const HANDOVER: &str = "mapping(address => address) offers;
+    function offer(address to) external { offers[msg.sender] = to; }
+    function accept(address from) external {
+        require(offers[from] == msg.sender && from != msg.sender);
+        uint amount = lockups[from][0];
+        settle(from); settle(msg.sender);
+        delete offers[from]; delete lockups[from][0]; lockups[msg.sender][0] += amount;
+        points[from] -= amount; points[msg.sender] += amount;
+        rebook(from); rebook(msg.sender);
+    }";
+
+#[test]
+fn a_new_function_keeps_each_account_whole_and_its_updates_in_order() {
+    for (old, new, expected) in [
+        ("points[msg.sender] += amount", "points[from] += amount", "move by the same amount for each account"),
+        ("settle(from); settle(msg.sender);", "settle(from);", "is updated before each change of `points[…]`"),
+        ("rebook(from);", "", "`debt[…]` is updated after each change of `points[…]`"),
+        ("offers[from] == msg.sender", "offers[from] != address(0)", "a stranger cannot"),
+    ] {
+        let messages = LOCKUPS.messages(&[(NEW, &HANDOVER.replace(old, new))]);
+        assert!(matches!(&messages[..], [only] if only.contains(expected)), "{expected}: {messages:?}");
+    }
+}
+
+#[test]
+fn a_right_handover_and_an_open_gift_break_no_rule() {
+    assert_eq!(LOCKUPS.messages(&[(NEW, HANDOVER)]), [""; 0]);
+    let gift = HANDOVER
+        .replace(
+            "offer(address to) external { offers[msg.sender] = to;",
+            "offer() external { offers[msg.sender] = address(1);",
+        )
+        .replace("offers[from] == msg.sender", "offers[from] != address(0)");
+    assert_eq!(LOCKUPS.messages(&[(NEW, &gift)]), [""; 0]);
+}
+
+#[test]
+fn the_order_of_unrelated_writes_is_no_rule() {
+    let orders = Vec::from_iter(LOCKUPS.texts.iter().filter(|text| text.contains("each change of")));
+    assert!(!orders.is_empty() && orders.iter().all(|text| !text.contains("`lockups")), "{orders:#?}");
+}
+
 #[test]
 fn an_edit_that_keeps_the_rules_breaks_none() {
     let rescue = "function rescue(address user) external {

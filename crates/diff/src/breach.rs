@@ -14,7 +14,8 @@ use bellwether_oracle::experiment::Law;
 use bellwether_rules::{Cells, ObservedCall, Reader, Rule};
 use bellwether_world::{
     harness::Harness,
-    input::{CallId, Sequence},
+    input::{CallId, Sequence, Transaction},
+    world::STRANGER,
 };
 use std::sync::Arc;
 
@@ -58,16 +59,12 @@ enum OnBaseline {
 }
 
 impl Breach {
-    /// Whether a sequence may count. A rule on access is not broken with the help of another new function, such as a request
-    /// that anyone may then fulfil.
+    /// Whether a sequence may count.
     pub(super) fn admits(self, replayer: &Replayer<'_>, sequence: &Sequence) -> bool {
-        let Replayer { builds, harness, rules, .. } = replayer;
-        let mut earlier = sequence.transactions.iter().rev().skip(1);
-        let has_help = earlier.any(|call| builds.calls_new_function(harness, call));
+        let harness = replayer.harness;
         sequence.transactions.last().map(|last| last.call) == self.function
             && sequence.setup.steps().len() >= harness.setup.steps().len()
             && harness.calls.allows_all(sequence)
-            && !(has_help && rules.rules[self.rule][1].is_about_access())
     }
 }
 
@@ -156,6 +153,9 @@ impl Replayer<'_> {
         self.charge(&reader);
         let (mut calls, state) = replayed?;
         let last = calls.pop().flatten().filter(|last| rule.is_broken_by(last))?;
+        if rule.is_about_access() && has_consent(builds, harness, sequence, &last) {
+            return None;
+        }
         // Unedited code is not to blame for a state in which a rule was already broken.
         let breaks_any = |call: &ObservedCall| rules.rules.iter().any(|[_, rule]| rule.is_broken_by(call));
         if !ends_in_edit && calls.iter().flatten().any(breaks_any) {
@@ -192,6 +192,21 @@ impl Replayer<'_> {
         self.runs += reader.runs();
         self.gas += reader.gas;
     }
+}
+
+/// Whether another new function has allowed a stranger's last call, as a request does that anyone may then fulfil. A request that
+/// names its recipient does not allow a stranger to take that recipient's place.
+pub(super) fn has_consent(builds: &BuildPair, harness: &Harness, sequence: &Sequence, last: &ObservedCall) -> bool {
+    let Some((_, earlier)) = sequence.transactions.split_last() else { return false };
+    let requests = Vec::from_iter(earlier.iter().filter(|call| builds.calls_new_function(harness, call)));
+    if requests.is_empty() {
+        return false;
+    }
+    let names_recipient = |call: &&Transaction| {
+        harness.senders().into_iter().any(|account| account != call.sender && call.names(account, &harness.calls))
+    };
+    let is_invited = earlier.iter().any(|call| call.names(STRANGER, &harness.calls));
+    is_invited || !requests.iter().all(names_recipient) || !last.moves_entry_to(STRANGER)
 }
 
 /// The assertions that the rule holds after the last call, and that the call writes what it writes now.

@@ -1,13 +1,14 @@
 //! An [`ObservedCall`] is all that a rule needs to know about a successful call, or about a deployment.
 
 use crate::{
-    effect::{Effect, Write},
+    cells::Cell,
+    effect::{Effect, Store, Write},
     lock::Lock,
     role::Role,
     terms::{Sort, TermId, Terms},
     values::Values,
 };
-use alloy_primitives::U256;
+use alloy_primitives::{Address, U256};
 use bellwether_oracle::experiment::{Access, Amount};
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -22,6 +23,10 @@ pub struct ObservedCall {
     pub(crate) changed: BTreeSet<TermId>,
     /// Sorted by term.
     pub(crate) writes: Vec<Write>,
+    /// The stores of numbers, in their order. Empty if there are too many.
+    pub(crate) stores: Vec<Store>,
+    /// The cells that it read, and that already held the block's time. An update of such a checkpoint may return early.
+    pub(crate) current_clocks: Vec<Cell>,
     /// The changes of the slots that no variable names.
     pub(crate) unnamed: Vec<Amount>,
     /// Empty for a call with a callback or a signature, in which not only the sender acts.
@@ -47,6 +52,16 @@ impl ObservedCall {
         let has_risen =
             |term: TermId| self.before.as_ref().is_some_and(|before| self.after.get(term) > before.get(term));
         self.changed.iter().any(|term| terms.get(*term).sort() == Sort::Asset && has_risen(*term))
+    }
+
+    /// Whether it has raised an entry of this account by all that it took from another entry of the same variable.
+    pub fn moves_entry_to(&self, account: Address) -> bool {
+        let key: U256 = account.into_word().into();
+        let mut gains = self.writes.iter().filter(|write| write.cell.keys.contains(&key) && write.new > write.old);
+        gains.any(|gain| {
+            let mut losses = self.writes_of(gain.cell.term).filter(|write| !write.cell.keys.contains(&key));
+            losses.any(|loss| loss.old.checked_sub(loss.new) == Some(gain.new - gain.old))
+        })
     }
 
     /// The slots that it changed.

@@ -17,6 +17,13 @@ pub(crate) struct Write {
     pub(crate) is_clock: bool,
 }
 
+/// A value that a call stores in a cell, which may be the one that it has.
+#[derive(Debug, Clone)]
+pub(crate) struct Store {
+    pub(crate) cell: Cell,
+    pub(crate) value: U256,
+}
+
 /// What a call does to one term.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Effect {

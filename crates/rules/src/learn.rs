@@ -3,7 +3,10 @@
 
 use crate::{
     call::ObservedCall,
-    forms::{Closed, Comparison, Locked, MIN_CHECKS, NeverFalls, Operator, Paired, Verdict, ZeroTogether},
+    derivations::Derivations,
+    forms::{
+        Closed, Comparison, Locked, MIN_CHECKS, NeverFalls, Operator, Ordered, Paired, PerKey, Verdict, ZeroTogether,
+    },
     lock::Lock,
     lowered::Lowered,
     reader::Reader,
@@ -120,10 +123,15 @@ impl Log {
     /// The rules whose breach is worth a warning, in their order.
     pub(crate) fn rules(&self, build: &Build, terms: &Terms) -> Vec<Learned<'_>> {
         let mut learned = self.comparisons(terms, self.proposed_comparisons(terms));
-        let amounts = BTreeSet::from_iter(learned.iter().flat_map(|learned| match &learned.rule.0 {
-            Form::Comparison(comparison) => Vec::from_iter(comparison.terms()),
-            _ => Vec::new(),
-        }));
+        let mut amounts = BTreeSet::new();
+        let mut equal_sums = BTreeSet::new();
+        for Learned { rule, .. } in &learned {
+            if let Form::Comparison(comparison) = &rule.0 {
+                amounts.extend(comparison.terms());
+                equal_sums.extend(PerKey::proposed_by(terms, comparison));
+            }
+        }
+        learned.extend(self.survivors(equal_sums, Form::PerKey, PerKey::is_convincing));
         learned.extend(self.closed(terms, &amounts));
         learned.extend(self.locked(terms));
 
@@ -140,6 +148,11 @@ impl Log {
             (rule.scope.clone(), Reverse(calls.len()), terms.get(rule.cause.term).is_stored())
         });
         learned.extend(pairs.into_iter().map(|(rule, calls)| Learned { rule: Rule(Form::Paired(rule)), calls }));
+
+        let derivations = Derivations::in_contract(build, &terms.names);
+        let mut orders = self.proposals(|call| Ordered::proposed_by(terms, call));
+        orders.retain(|rule| derivations.supports(rule, terms));
+        learned.extend(self.survivors(orders, Form::Ordered, |_, _| true));
         learned
     }
 

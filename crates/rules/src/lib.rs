@@ -7,6 +7,7 @@
 
 mod call;
 mod cells;
+mod derivations;
 mod effect;
 mod exceptions;
 mod forms;

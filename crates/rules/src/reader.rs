@@ -2,8 +2,8 @@
 
 use crate::{
     call::ObservedCall,
-    cells::Cells,
-    effect::{Action, Effect, Write},
+    cells::{Cell, Cells},
+    effect::{Action, Effect, Store, Write},
     lock::Lock,
     role::Role,
     storage::Storage,
@@ -27,6 +27,8 @@ const VIEW_GAS: u64 = 1_000_000;
 /// The gas that stands for the work around a call, and around a view. Heuristics.
 const CALL_OVERHEAD: u64 = 50_000;
 const VIEW_OVERHEAD: u64 = 5_000;
+/// The most stores of a call whose order is kept. Heuristic.
+const MAX_STORES: usize = 64;
 
 pub struct Reader<'a> {
     pub(crate) harness: &'a Harness,
@@ -165,6 +167,8 @@ impl<'a> Reader<'a> {
             }
         }
         observed.writes.sort_by_key(|write| write.cell.term);
+        observed.stores = self.stores();
+        observed.current_clocks = self.current_clocks(before, call.moment);
 
         let mut values = Values::clone(old_values);
         for write in observed.writes.iter().filter(|write| self.terms.get(write.cell.term).sort() == Sort::Number) {
@@ -191,6 +195,37 @@ impl<'a> Reader<'a> {
             self.add_effects(before, call, &ledger, &mut observed);
         }
         observed
+    }
+
+    /// The numbers that the last call has stored.
+    fn stores(&self) -> Vec<Store> {
+        let writes = Vec::from_iter(self.executor.kept_writes().filter(|write| write.address == self.account));
+        if writes.len() > MAX_STORES {
+            return Vec::new();
+        }
+        let mut stores = Vec::new();
+        for write in writes {
+            let mut cells = match self.cells.in_slot(write.slot) {
+                [] => Cell::all_in(self.terms, write.slot, &self.executor.observation().preimages),
+                known => known.to_vec(),
+            };
+            cells.retain(|cell| self.terms.get(cell.term).sort() == Sort::Number);
+            stores.extend(cells.into_iter().map(|cell| Store { value: cell.read(write.value), cell }));
+        }
+        stores
+    }
+
+    /// The cells that the last call has read, and that held its time before it.
+    fn current_clocks(&self, before: &Snapshot, moment: Moment) -> Vec<Cell> {
+        let storage = self.storage(before);
+        let clocks = [moment.timestamp, moment.number].map(U256::from);
+        let mut cells = Vec::new();
+        for cell in storage.read_cells().filter(|cell| clocks.contains(&storage.value(cell))) {
+            if !cells.contains(cell) {
+                cells.push(cell.clone());
+            }
+        }
+        cells
     }
 
     pub(crate) fn function_name(&self, transaction: &Transaction) -> String {

@@ -4,7 +4,7 @@ use crate::{
     call::ObservedCall,
     cells::Cell,
     effect::Action,
-    forms::{Closed, Comparison, Locked, NeverFalls, Operator, Paired, Scope, Verdict, ZeroTogether},
+    forms::{Closed, Comparison, Locked, NeverFalls, Operator, Ordered, Paired, PerKey, Scope, Verdict, ZeroTogether},
     reader::Reader,
     terms::{Origin, Sort, TermId, Terms},
 };
@@ -24,22 +24,26 @@ pub struct Rule(pub(crate) Form);
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) enum Form {
     Comparison(Comparison),
+    PerKey(PerKey),
     Closed(Closed),
     Locked(Locked),
     ZeroTogether(ZeroTogether),
     NeverFalls(NeverFalls),
     Paired(Paired),
+    Ordered(Ordered),
 }
 
 impl Rule {
     pub(crate) fn judge(&self, call: &ObservedCall) -> Verdict {
         match &self.0 {
             Form::Comparison(form) => form.judge(call),
+            Form::PerKey(form) => form.judge(call),
             Form::Closed(form) => form.judge(call),
             Form::Locked(form) => form.judge(call),
             Form::ZeroTogether(form) => form.judge(call),
             Form::NeverFalls(form) => form.judge(call),
             Form::Paired(form) => form.judge(call),
+            Form::Ordered(form) => form.judge(call),
         }
     }
 
@@ -83,6 +87,8 @@ impl Rule {
             }
             Form::Locked(form) => vec![&mut form.effect.term, &mut form.lock.term],
             Form::ZeroTogether(form) => form.0.iter_mut().collect(),
+            Form::PerKey(form) => form.0.iter_mut().collect(),
+            Form::Ordered(form) => vec![&mut form.source, &mut form.derived],
             Form::NeverFalls(form) => vec![&mut form.term],
             Form::Paired(form) => vec![&mut form.cause.term, &mut form.term],
         }
@@ -105,6 +111,8 @@ impl Rule {
             Form::ZeroTogether(form) => form.text(terms),
             Form::NeverFalls(form) => form.text(terms),
             Form::Paired(form) => form.text(terms),
+            Form::PerKey(form) => form.text(terms),
+            Form::Ordered(form) => form.text(terms),
         };
         format!("the rule that {sentence}")
     }
@@ -119,7 +127,7 @@ impl Rule {
             Form::Closed(form) => Some(("if_succeeds", form.condition(terms)?)),
             Form::Locked(form) => Some(("if_succeeds", form.condition(terms)?)),
             Form::NeverFalls(form) => Some(("if_succeeds", form.condition(terms)?)),
-            Form::Paired(_) => None,
+            Form::Paired(_) | Form::PerKey(_) | Form::Ordered(_) => None,
         }
     }
 
@@ -153,6 +161,13 @@ impl Rule {
             && !call.changed.contains(&form.term)
         {
             lines.push(format!("{} is unchanged", terms.entry_text(form.term)));
+        }
+        if let Form::Ordered(form) = &self.0
+            && let Some(write) = form.breach(call)
+        {
+            let derived = cell_text(reader, &Cell { term: form.derived, ..write.cell.clone() });
+            let source = cell_text(reader, &write.cell);
+            lines.insert(0, format!("{derived} is not updated {} {source} changes", form.order.word()));
         }
         lines
     }
@@ -191,7 +206,15 @@ impl Rule {
                 let other = place(reader.cells.entry(other, &write.cell.keys)?);
                 return Some(Law::new(other.after(), relation, Term::Number(U256::ZERO)));
             }
-            Form::Paired(_) => return None,
+            Form::PerKey(form) => {
+                let key = form.breach(call)?;
+                let [one, other] = form.0.map(|term| {
+                    let cells = reader.cells.of_term(term).filter(|cell| cell.keys[0] == key);
+                    sum_of(cells.map(|cell| place(cell).after()).collect())
+                });
+                return Some(Law::equal(one, other));
+            }
+            Form::Paired(_) | Form::Ordered(_) => return None,
             Form::Closed(form) => form.effect,
             Form::Locked(form) => form.effect,
         };
@@ -216,11 +239,15 @@ fn total(reader: &mut Reader<'_>, terms: &[TermId], state: &Snapshot) -> Option<
             parts.push(balance(reader, term, state)?.after());
         }
     }
-    Some(match parts.len() {
+    Some(sum_of(parts))
+}
+
+fn sum_of(mut parts: Vec<Term>) -> Term {
+    match parts.len() {
         0 => Term::Number(U256::ZERO),
         1 => parts.remove(0),
         _ => Term::Sum(parts),
-    })
+    }
 }
 
 /// Where a test reads the contract's ether, or a token that it names.

@@ -1,6 +1,7 @@
 //! A [`RuleSet`] holds the rules of one version of a contract, and carries them over to another.
 
 use crate::{
+    derivations::Derivations,
     forms::{Paired, Scope},
     lowered::Lowered,
     rule::{Form, Rule},
@@ -8,6 +9,7 @@ use crate::{
 };
 use bellwether_source::compile::{Build, ContractId};
 use serde::{Deserialize, Serialize};
+use std::cell::LazyCell;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RuleSet {
@@ -34,9 +36,11 @@ impl RuleSet {
     }
 
     /// Each rule in the terms of a version of the contract. A rule follows a variable that has moved or has another name.
-    /// It is `None` if a variable is gone or has another kind of type, or if the code now subtracts from one that never fell.
+    /// It is `None` if a variable is gone or has another kind of type, or if the code now subtracts from one that never fell
+    /// or no longer computes one from the other.
     pub fn for_version(&self, build: &Build, terms: &Terms) -> Vec<Option<Rule>> {
         let lowered = Lowered::in_contract(build, &terms.names);
+        let derivations = LazyCell::new(|| Derivations::in_contract(build, &terms.names));
         let carry_over = |rule: &Rule| {
             let mut rule = rule.clone();
             for term in rule.terms_mut() {
@@ -44,6 +48,7 @@ impl RuleSet {
             }
             match &rule.0 {
                 Form::NeverFalls(form) if lowered.contradicts(form, terms) => None,
+                Form::Ordered(form) if !derivations.supports(form, terms) => None,
                 _ => Some(rule),
             }
         };

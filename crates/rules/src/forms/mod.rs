@@ -4,7 +4,9 @@ mod closed;
 mod comparison;
 mod locked;
 mod never_falls;
+mod ordered;
 mod paired;
+mod per_key;
 mod verdict;
 mod zero_together;
 
@@ -13,7 +15,9 @@ pub(crate) use self::{
     comparison::{Comparison, Operator},
     locked::Locked,
     never_falls::NeverFalls,
+    ordered::{Order, Ordered},
     paired::{Paired, Scope},
+    per_key::PerKey,
     verdict::{MIN_CHECKS, MIN_WITNESSES, Verdict},
     zero_together::ZeroTogether,
 };
