@@ -367,3 +367,23 @@ fn a_test_that_inherits_a_contract_may_set_its_variables() {
     let (verdicts, findings) = verdicts(&Sandbox::new(files).build());
     assert_eq!((verdicts[&2].as_str(), findings), ("holds", Vec::new()));
 }
+
+#[test]
+fn invariants_check_a_function_only_if_they_read_all_that_it_writes() {
+    let mut sandbox = Sandbox::single(
+        "pragma solidity ^0.8.20;
+        /// #invariant sum(held) == total;
+        contract A {
+            mapping(address => uint) held; uint total; uint tips; bool isBusy;
+            modifier locked() { require(!isBusy); isBusy = true; _; isBusy = false; }
+            function put(uint64 amount) external locked { held[msg.sender] += amount; total += amount; }
+            function tip(uint64 amount) external { held[msg.sender] += amount; total += amount; tips++; }
+        }",
+    );
+    let campaign = crate::support::running::Running::until_plateau(2_000, 1, &mut sandbox).campaign;
+    let contract = campaign.survey().contracts.remove(0);
+    let verdicts = contract.functions.iter().map(|function| contract.function_verdict(function, 0, &campaign.tests()));
+    let [.., put, tip] = &Vec::from_iter(verdicts)[..] else { panic!("two functions") };
+    assert!(put.is_held(), "{put:?}");
+    assert_eq!(tip.skip().unwrap().reason, "no test runs it, and no annotation reads `tips`");
+}

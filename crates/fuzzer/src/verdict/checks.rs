@@ -5,9 +5,10 @@ use super::{
     model::{Checks, Verdict},
     test_list::{Test, Tests},
 };
-use crate::coverage::survey::ContractSurvey;
+use crate::coverage::{survey::ContractSurvey, variables::unread_writes};
 use bellwether_evm::code::Stage;
 use bellwether_source::compile::{NodeKind, SourceRange};
+use bellwether_world::input::print::listed;
 
 impl ContractSurvey {
     /// Whether some line of this code is edited, and has not had its share of the search.
@@ -77,34 +78,46 @@ impl ContractSurvey {
         }
     }
 
-    /// The annotations of a contract check each of its state-changing external functions.
-    pub(super) fn function_checks(
+    /// The verdict on a function that ran without a failure. The annotations of a contract check each of its state-changing
+    /// external functions, but earn no ✓ on their own unless they read every variable that it writes.
+    pub(super) fn verdict_of_checks(
         &self,
         function @ (source, span): SourceRange,
         tests: &Tests,
         annotations: &[AnnotationVerdict],
-    ) -> Checks {
+    ) -> Verdict {
         let build = &self.harness.build;
-        let is_inside = |(of, inner): SourceRange| of == source && span.contains(inner);
-        let is_on_contract = |(of, subject): SourceRange| {
-            build.source(of).ast.contract_at(subject).is_some_and(|node| node.span.start == subject.start)
+        let is_inside = |(of, inner): &SourceRange| *of == source && span.contains(*inner);
+        let is_on_contract = |(of, subject): &SourceRange| {
+            build.source(*of).ast.contract_at(*subject).is_some_and(|node| node.span.start == subject.start)
         };
-        let is_entry = || {
-            let selector = build.source(source).ast.function_at(span).and_then(|node| node.selector);
-            selector
-                .and_then(|selector| self.harness.interface().by_selector(selector))
-                .is_some_and(|it| it.can_change_state())
-        };
-        let held = annotations
-            .iter()
-            .filter(|annotation| annotation.verdict.is_held())
-            .map(|annotation| (annotation.range.0, annotation.subject));
-        Checks {
-            annotations: held.filter(|it| is_inside(*it) || is_on_contract(*it) && is_entry()).count(),
-            assertions: self.held_assertions.keys().filter(|key| is_inside(**key)).count(),
+        let held = annotations.iter().filter(|annotation| annotation.verdict.is_held());
+        let subjects = Vec::from_iter(held.map(|annotation| (annotation.range.0, annotation.subject)));
+        let own = Checks {
+            annotations: subjects.iter().filter(|subject| is_inside(subject)).count(),
+            assertions: self.held_assertions.keys().filter(|key| is_inside(key)).count(),
             token_standard: self.held_standard.contains(&function),
             ..of_tests(tests.on(build).iter().filter(|test| test.checked.functions.contains(&function)))
+        };
+        let on_contract = subjects.iter().filter(|subject| is_on_contract(subject) && !is_inside(subject)).count();
+        if on_contract == 0 || !self.can_change_state(function) {
+            return own.verdict();
         }
+        if own == Checks::default() {
+            let unread = unread_writes(&self.harness, function);
+            if !unread.is_empty() {
+                let reason = format!("no test runs it, and no annotation reads {}", listed(&unread));
+                return Verdict::skipped("partly checked", reason, "add a test or an annotation for it");
+            }
+        }
+        Checks { annotations: own.annotations + on_contract, ..own }.verdict()
+    }
+
+    /// Whether a function is external, and no view.
+    fn can_change_state(&self, (source, span): SourceRange) -> bool {
+        let selector = self.harness.build.source(source).ast.function_at(span).and_then(|node| node.selector);
+        let function = selector.and_then(|selector| self.harness.interface().by_selector(selector));
+        function.is_some_and(|function| function.can_change_state())
     }
 }
 

@@ -84,9 +84,7 @@ impl ContractSurvey {
             .or_else(|| self.unchecked_annotation(&annotations, |it| it.range.0 == source && span.contains(it.subject)))
             .or_else(|| self.unchecked_assertion(|(file, inner)| file == source && span.contains(inner)))
             .or_else(|| self.skipped_oracles.clone().map(Verdict::Skipped))
-            .unwrap_or_else(|| {
-                self.once_confirmed(self.function_checks(function.definition, tests, &annotations).verdict())
-            })
+            .unwrap_or_else(|| self.once_confirmed(self.verdict_of_checks(function.definition, tests, &annotations)))
     }
 
     /// The functions that were not checked to the end, each with its name and the reason.

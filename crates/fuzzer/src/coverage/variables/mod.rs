@@ -6,6 +6,7 @@ mod dependency_writes;
 mod named;
 mod path;
 mod targets;
+mod unread;
 mod writers;
 mod writes;
 
@@ -116,6 +117,16 @@ pub(crate) fn checked_functions(harness: &Harness) -> Vec<CallId> {
     let entries = &CheckedVariables::of(harness).entries;
     let own = harness.calls.calls().iter().copied().filter(|call| harness.is_fuzzed_instance(call.target));
     own.filter(|call| entries.contains(&harness.calls.function(*call).selector)).collect()
+}
+
+/// The variables that an external function writes, and that no annotation reads.
+pub(crate) fn unread_writes(harness: &Harness, function: SourceRange) -> Vec<String> {
+    let of_functions = harness.build.derived(("unread writes", harness.contract), || {
+        let checked = CheckedVariables::of(harness);
+        let paths = checked.of_annotations.values().flat_map(|variables| &variables.paths);
+        Arc::new(unread::of_functions(harness, &paths.map(|(path, _)| path.declaration).collect()))
+    });
+    of_functions.get(&function).cloned().unwrap_or_default()
 }
 
 impl CheckedVariables {
