@@ -81,3 +81,62 @@ fn a_script_that_needs_a_number_from_the_environment_is_named() {
     assert!(matches!(&remarks[..], [only] if is_named(only)), "{remarks:?}");
     assert_eq!(running.findings(), []);
 }
+
+#[test]
+fn a_subclass_that_a_test_deploys_gives_its_base_a_world() {
+    let files = |check: &str| {
+        format!(
+            "//- foundry.toml\n//- src/Safe.sol\npragma solidity ^0.8.20;
+            contract Safe {{
+                bool isOpen; uint level;
+                function open(string memory word) external {{ isOpen = keccak256(bytes(word)) == 0x{SECRET}; }}
+                function add() external {{ require(isOpen); level++; assert({check}); }}
+            }}
+            //- test/Safe.t.sol
+            import '../src/Safe.sol';
+            contract Exposed is Safe {{
+                constructor(uint[] memory pins) {{ isOpen = sha256(abi.encode(pins[0])) == sha256(abi.encode(7)); }}
+                function force() external {{ level = 1e9; }}
+            }}
+            contract SafeTest {{
+                Exposed safe;
+                function setUp() public {{ uint[] memory pins = new uint[](1); pins[0] = 7; safe = new Exposed(pins); }}
+                function test_add() public {{ safe.add(); }}
+            }}"
+        )
+    };
+    const SECRET: &str = "1111111111111111111111111111111111111111111111111111111111111111";
+    let serious = |check: &str| {
+        let mut sandbox = Sandbox::new(&files(check));
+        let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 3_000, &["Safe"]);
+        Vec::from_iter(ended.findings.iter().filter(|it| it.is_serious()).map(|it| it.lines.line))
+    };
+    assert_eq!(serious("level != 3"), [5]);
+    assert_eq!(serious("level < 1e9"), [0; 0], "only the subclass's own function gets there");
+}
+
+#[test]
+fn a_callee_that_a_test_wires_to_another_caller_is_no_finding() {
+    let mut sandbox = Sandbox::new(
+        "//- foundry.toml\n//- src/Gate.sol\npragma solidity ^0.8.20;
+        contract Gate {
+            address immutable keeper;
+            constructor(address it) { keeper = it; }
+            function pass() external view { require(msg.sender == keeper); }
+        }
+        contract Walker {
+            Gate gate; uint steps;
+            constructor(Gate it) { gate = it; }
+            function walk() external { gate.pass(); steps++; }
+        }
+        //- test/Gate.t.sol
+        import '../src/Gate.sol';
+        contract WalkerTest {
+            Walker walker;
+            function setUp() public { walker = new Walker(new Gate(address(9))); }
+            function test_nothing() public {}
+        }",
+    );
+    let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 2_000, &["Walker"]);
+    assert_eq!(Vec::from_iter(ended.findings.iter().map(|it| &it.message)), [""; 0]);
+}

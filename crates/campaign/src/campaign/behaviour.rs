@@ -4,6 +4,7 @@ use super::model::Campaign;
 use crate::pool::{differ::Differ, task::Task};
 use bellwether_diff::{Diff, DiffReport};
 use bellwether_evm::code::Programs;
+use bellwether_fuzzer::session::sessions::is_deployed_subclass;
 use bellwether_rules::RuleSet;
 use bellwether_source::compile::{Build, ContractId};
 use std::{collections::BTreeSet, sync::Arc};
@@ -50,7 +51,8 @@ impl Campaign {
     pub fn edited_contracts(&self) -> BTreeSet<ContractId> {
         let Some((diff, _)) = self.diff.lock().clone() else { return BTreeSet::new() };
         let sessions = self.sessions().clone();
-        let products = sessions.values().filter(|session| !session.is_support());
+        let products =
+            sessions.values().filter(|session| !session.is_support() && !is_deployed_subclass(&session.harness));
         products.filter_map(|session| diff.edited_contract(&session.harness)).collect()
     }
 

@@ -88,7 +88,11 @@ impl Orphans {
                 }
                 return false;
             }
-            let contract = saved.contract(build).ok().filter(|id| key.is_some() && selected.contains(id));
+            // A test's subclass is fuzzed in that test's world without being selected.
+            let is_wanted = |id: &ContractId, key: &Key| {
+                selected.contains(id) || key.suite.is_some() && build.source(build.contract(*id).source).is_test
+            };
+            let contract = saved.contract(build).ok().filter(|id| key.as_ref().is_some_and(|key| is_wanted(id, key)));
             *skip = saved.not_compiled(build).or_else(|| {
                 let (contract, suite) = (contract?, saved.suite(build).ok()?);
                 if saved.proxy_world().is_some() && !worldless.contains_key(&contract) {

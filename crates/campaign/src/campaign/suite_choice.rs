@@ -2,8 +2,11 @@
 
 use bellwether_evm::code::Stage;
 use bellwether_source::compile::ContractId;
-use bellwether_world::{harness::Harness, world::foundry::is_dedicated_world};
-use std::sync::Arc;
+use bellwether_world::{
+    harness::{Harness, HarnessKind},
+    world::foundry::is_dedicated_world,
+};
+use std::{collections::BTreeSet, sync::Arc};
 
 /// A contract with at least this many branches gets a second world. Heuristic.
 const LARGE: usize = 24;
@@ -26,10 +29,7 @@ pub(super) fn best(suites: &[Arc<Harness>], contract: ContractId) -> Vec<Contrac
     let is_set_up = suites.iter().any(|suite| sets_up(suite));
     let deploying =
         || suites.iter().rev().filter(|suite| if is_set_up { sets_up(suite) } else { suite.can_create(contract) });
-    let rank = |suite: &&Arc<Harness>| {
-        let is_named = suite.compiled().name.contains(&suite.build.contract(contract).name);
-        (is_named, suite.members_made_by_setup().count())
-    };
+    let rank = |suite: &&Arc<Harness>| (is_named_after(suite, contract), suite.members_made_by_setup().count());
     let tests = |suite: &Harness| {
         suite.calls.rules().properties.iter().filter(|property| !property.kind.holds_in_all_states()).count()
     };
@@ -39,4 +39,34 @@ pub(super) fn best(suites: &[Arc<Harness>], contract: ContractId) -> Vec<Contrac
         deploying().max_by_key(|suite| tests(suite)).filter(|suite| is_large && tests(suite) > 2 * tests(first));
     let dedicated = deploying().filter(|suite| is_dedicated_world(&suite.build, suite.contract));
     [first].into_iter().chain(second).chain(dedicated).map(|suite| suite.contract).collect()
+}
+
+/// `VaultFactoryTest` is named after the `VaultFactory` that it deploys, and not after `Vault`.
+fn is_named_after(suite: &Harness, contract: ContractId) -> bool {
+    let name_of = |id: ContractId| suite.build.contract(id).name.as_str();
+    let (suite_name, name) = (&suite.compiled().name, name_of(contract));
+    let mut longer = suite.members_made_by_setup().map(name_of).filter(|other| other.contains(name) && *other != name);
+    suite_name.contains(name) && !longer.any(|other| other != suite_name && suite_name.contains(other))
+}
+
+/// The contract of a test file that the suites deploy in place of a production contract, such as `VaultHarness is Vault`. `None`
+/// if one deploys the contract itself. The smallest subclass adds the least.
+pub(super) fn deployed_subclass(suites: &[Arc<Harness>], contract: ContractId) -> Option<ContractId> {
+    let build = &suites.first()?.build;
+    let deployed = BTreeSet::from_iter(suites.iter().flat_map(|suite| suite.members_made_by_setup()));
+    if deployed.contains(&contract) {
+        return None;
+    }
+    let base = build.contract(contract);
+    let is_subclass = |id: &ContractId| {
+        let other = build.contract(*id);
+        let is_in_test = build.source(other.source).is_test && HarnessKind::of(build, *id) == HarnessKind::Contract;
+        is_in_test
+            && build
+                .semantics()
+                .bases_of(other)
+                .iter()
+                .any(|(source, it)| *source == base.source && it.name == base.name)
+    };
+    deployed.into_iter().filter(is_subclass).min_by_key(|id| build.contract(*id).runtime.code.len())
 }

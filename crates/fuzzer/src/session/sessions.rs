@@ -10,7 +10,7 @@ use bellwether_source::{
     compile::{Build, ContractId},
     project::{Config, Products},
 };
-use bellwether_world::harness::{HarnessKind, Key};
+use bellwether_world::harness::{Harness, HarnessKind, Key};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{Arc, atomic::Ordering},
@@ -23,6 +23,16 @@ pub type Sessions = BTreeMap<Key, Arc<Session>>;
 pub fn is_product(build: &Build, products: &Products, id: ContractId) -> bool {
     let (file, name) = build.qualified_name(id);
     HarnessKind::of(build, id) == HarnessKind::Contract && products.support(file, name).is_none()
+}
+
+/// Whether a test's `setUp()` deploys this contract of a test file in place of the production contract that it inherits.
+pub fn is_deployed_subclass(harness: &Harness) -> bool {
+    harness.suite().is_some() && harness.build.source(harness.compiled().source).is_test
+}
+
+/// Whether a contract of a test file is fuzzed for the sake of the production code that it inherits.
+pub(super) fn stands_in_for_base(harness: &Harness) -> bool {
+    harness.build.is_test_heir(harness.contract) || is_deployed_subclass(harness)
 }
 
 impl Session {
@@ -79,13 +89,13 @@ pub fn rank_support(sessions: &Sessions, config: &Config) {
         let harness = &session.harness;
         harness.kind() == HarnessKind::Contract
             && products.support(&key.file, &key.name).is_some()
-            && !harness.build.is_test_heir(harness.contract)
+            && !stands_in_for_base(harness)
     };
     let has_product = sessions.iter().any(|(key, session)| session.has_anything_to_run() && !is_support(key, session));
     let of_kind = |kind| sessions.iter().filter(move |(_, session)| session.harness.kind() == kind);
     let products = of_kind(HarnessKind::Contract).filter(|(key, it)| it.has_anything_to_run() && !is_support(key, it));
     let mut bases = BTreeSet::new();
-    for (_, product) in products.clone() {
+    for (_, product) in products.clone().filter(|(_, product)| !is_deployed_subclass(&product.harness)) {
         let build = &product.harness.build;
         for (source, base) in build.semantics().bases_of(product.harness.compiled()).into_iter().skip(1) {
             bases.insert((build.source(source).name.as_str(), base.name.as_str()));

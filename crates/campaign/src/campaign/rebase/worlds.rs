@@ -35,7 +35,11 @@ impl Rebase<'_> {
         suites.extend(self.suites_beside(&suites).into_iter().filter(is_written));
         let products = self.build.products(self.config);
         let is_product = |id: &ContractId| is_product(self.build, &products, *id);
-        for id in self.options.contracts_of(self.build).into_iter().filter(is_product) {
+        let mut wanted = self.options.contracts_of(self.build);
+        wanted.retain(is_product);
+        let subclasses = wanted.iter().filter_map(|id| suite_choice::deployed_subclass(&suites, *id));
+        wanted.extend(BTreeSet::from_iter(subclasses.filter(|id| !is_product(id))));
+        for id in wanted {
             let seeding = suite_choice::seeding(&suites, id);
             let worlds =
                 self.worlds_for(id, &suites, old).filter_map(|suite| Harness::made_by_tests(suite, id, &seeding));

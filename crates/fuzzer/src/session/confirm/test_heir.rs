@@ -1,15 +1,16 @@
-//! An abstract contract that is fuzzed through a test's mock is not blamed for what the mock adds.
+//! A contract that is fuzzed through a test's mock is not blamed for what the mock adds.
 
+use crate::session::sessions::stands_in_for_base;
 use bellwether_finding::Finding;
 use bellwether_source::compile::{SourceId, SourceRange};
 use bellwether_world::harness::HarnessKind;
 use std::collections::BTreeSet;
 
-/// Whether the finding's contract stands in for an abstract one, and the finding may depend on the mock: it lies there, calls
+/// Whether the finding's contract stands in for its base, and the finding may depend on the mock: it lies there, calls
 /// one of the mock's functions, or ends with a call that runs one, such as an empty hook.
 pub(super) fn needs_mock(finding: &Finding) -> bool {
     let (harness, build) = (&finding.harness, &finding.harness.build);
-    if !build.is_test_heir(harness.contract) || harness.kind() != HarnessKind::Contract {
+    if !stands_in_for_base(harness) || harness.kind() != HarnessKind::Contract {
         return false;
     }
     let view = build.semantics().view(harness.compiled());
