@@ -272,6 +272,66 @@ fn a_contract_is_not_blamed_for_what_a_callback_does_to_another_token() {
 }
 
 #[test]
+fn a_mock_that_burns_without_an_allowance_breaks_no_assertion() {
+    let source = "pragma solidity ^0.8.0;
+        contract MockCoin { mapping(address => uint) public balanceOf; mapping(address => mapping(address => uint)) public allowance;
+            function mint(address to, uint n) external { balanceOf[to] += n; }
+            function approve(address to, uint n) external { allowance[msg.sender][to] = n; }
+            function burnFrom(address from, uint n) external { balanceOf[from] -= n; } }
+        contract A { MockCoin coin; constructor(MockCoin it) { coin = it; it.mint(msg.sender, 9); }
+            address holder = msg.sender;
+            function audit() external view { assert(coin.balanceOf(holder) >= 9); } }";
+    assert_eq!(reported(source, "alice: mockCoin.burnFrom(owner, 1); audit()"), "");
+    let allowed = reported(source, "mockCoin.approve(alice, 1); alice: mockCoin.burnFrom(owner, 1); audit()");
+    assert!(allowed.starts_with("error[assertion]"), "{allowed}");
+}
+
+#[test]
+fn a_reward_that_rounds_to_one_unit_or_none_is_no_lottery() {
+    let found = |unit: u32| {
+        let source = format!(
+            "pragma solidity ^0.8.0; contract Coin {{ mapping(address => uint) public balanceOf;
+                event Transfer(address indexed from, address indexed to, uint n);
+                constructor() {{ balanceOf[msg.sender] = 1e18; }}
+                function transfer(address to, uint n) external returns (bool) {{
+                    balanceOf[msg.sender] -= n; balanceOf[to] += n; emit Transfer(msg.sender, to, n); return true; }} }}
+            contract A {{ Coin coin = new Coin();
+                uint start = block.timestamp;
+                function claim() external {{
+                    uint reward = (block.timestamp + 2 - start % 2) / 2 - (block.timestamp + 1 - start % 2) / 2;
+                    if (reward > 0) coin.transfer(msg.sender, reward * {unit}); }} }}"
+        );
+        reported(&source, "alice: claim()").contains("[timestamp]")
+    };
+    assert_eq!([found(1), found(1000)], [false, true]);
+}
+
+#[test]
+fn a_victim_that_passes_the_attacker_as_its_pool_is_information() {
+    let found = |visit: &str| {
+        let source = format!(
+            "pragma solidity ^0.8.0; interface Pool {{ function trade() external; }}
+            contract A {{
+                function refund() public {{ payable(msg.sender).call{{value: address(this).balance}}(''); }}
+                function buy(address pool) external payable {{ {visit} refund(); }} }}"
+        );
+        let first = OnceCell::new();
+        let build = Sandbox::single(&source).build();
+        let findings = given::findings_after(&build, "A", "alice: refund(); bob: buy(alice)", |call| {
+            let first = first.get_or_init(|| call.clone());
+            if *first == call {
+                return call;
+            }
+            let callback = Callback::new(first.sender, CallbackAction::Call(Box::new(first.clone())));
+            Transaction { callback: Some(Box::new(callback)), value: alloy_primitives::U256::from(1000), ..call }
+        });
+        findings.iter().filter(|it| it.violation.oracle == "reentrancy").map(|it| it.level.name()).min()
+    };
+    assert_eq!(found("Pool(pool).trade();"), Some("information"));
+    assert_eq!(found("if (pool.code.length > 0) Pool(pool).trade();"), Some("error"));
+}
+
+#[test]
 fn a_token_is_not_blamed_after_an_upgrade_to_an_account_of_the_fuzzer() {
     let source = "pragma solidity ^0.8.0; contract Logic { fallback() external {} }
         contract A { mapping(address => uint) public balanceOf; mapping(address => mapping(address => uint)) public allowance;

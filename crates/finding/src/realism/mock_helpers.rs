@@ -56,14 +56,20 @@ impl MockCalls {
     fn of(finding: &Finding, products: &Products) -> Self {
         let (harness, transactions) = (&*finding.harness, &finding.sequence.transactions);
         let mut found = Self::default();
-        if !transactions.iter().any(|call| is_helper(harness, products, call)) {
+        if !transactions.iter().any(|call| mock_function(harness, products, call).is_some()) {
             return found;
         }
         let mut reader = harness.executor();
         harness.run(&mut harness.executor(), &finding.sequence, |step| {
             let Some(index) = transactions.len().checked_sub(step.left + 1) else { return };
-            if step.outcome.status == Status::Success && is_helper(harness, products, &transactions[index]) {
-                found.add(harness, &mut reader, step, (index, &transactions[index]));
+            let call = &transactions[index];
+            match mock_function(harness, products, call) {
+                _ if step.outcome.status != Status::Success => {}
+                Some(MockFunction::Helper) => found.add(harness, &mut reader, step, (index, call)),
+                Some(MockFunction::Imitation) if spends_without_allowance(harness, &mut reader, step, call) => {
+                    found.seizing.push(index);
+                }
+                _ => {}
             }
         });
         found
@@ -101,8 +107,33 @@ impl MockCalls {
     }
 }
 
-/// Whether a mock dependency declares the function, and no production contract or interface does.
-fn is_helper(harness: &Harness, products: &Products, call: &Transaction) -> bool {
+/// Whether a call lowers the balance of an account in its arguments, which has given the sender no allowance.
+fn spends_without_allowance(
+    harness: &Harness,
+    reader: &mut Executor,
+    step: &ExecutedStep<'_>,
+    call: &Transaction,
+) -> bool {
+    let token = call.at.unwrap_or(harness.calls.instance(call.call.target).address);
+    let mut others = call.arguments.iter().filter_map(Value::as_address).filter(|account| *account != call.sender);
+    others.any(|account| {
+        let [before, after] =
+            [step.before, step.after].map(|state| read(reader, state, token, "balanceOf(address)", &[account]));
+        let allowance = read(reader, step.before, token, "allowance(address,address)", &[account, call.sender]);
+        after < before && allowance == Some(U256::ZERO)
+    })
+}
+
+/// A function that a mock dependency declares itself.
+#[derive(Clone, Copy)]
+enum MockFunction {
+    /// No production contract or interface has it.
+    Helper,
+    /// Real tokens have it too, but the mock may leave out their checks.
+    Imitation,
+}
+
+fn mock_function(harness: &Harness, products: &Products, call: &Transaction) -> Option<MockFunction> {
     let (build, function) = (&harness.build, harness.calls.function(call.call));
     let is_mock = |id: ContractId| {
         let (file, name) = build.qualified_name(id);
@@ -117,7 +148,8 @@ fn is_helper(harness: &Harness, products: &Products, call: &Transaction) -> bool
     };
     let Some(callee) = harness.contract_of(call.call.target).filter(|_| call.call.target != InstanceId::MAIN) else {
         // The built-in feed's price setter. A stub cannot match, since its signatures end with return types.
-        return call.call.target != InstanceId::MAIN && function.signature == "setPrice(uint48)";
+        let sets_price = call.call.target != InstanceId::MAIN && function.signature == "setPrice(uint48)";
+        return sets_price.then_some(MockFunction::Helper);
     };
     let is_declared_by_mock = || {
         harness.definition(call.call).is_some_and(|(source, span)| {
@@ -125,12 +157,17 @@ fn is_helper(harness: &Harness, products: &Products, call: &Transaction) -> bool
             products.support(&source.name, source.ast.contract_at(span).map_or("", |node| &node.name)).is_some()
         })
     };
-    is_mock(callee)
+    let is_of_mock = is_mock(callee)
         && function.selector.is_some()
         && HarnessKind::of(build, callee) == HarnessKind::Contract
-        && STANDARD.split(' ').all(|name| name != function.name)
-        && is_declared_by_mock()
-        && !build.contract_ids().any(is_in_interface)
+        && is_declared_by_mock();
+    if !is_of_mock {
+        return None;
+    }
+    if STANDARD.split(' ').any(|name| name == function.name) {
+        return Some(MockFunction::Imitation);
+    }
+    (!build.contract_ids().any(is_in_interface)).then_some(MockFunction::Helper)
 }
 
 /// The number that a token's view function returns.

@@ -62,6 +62,9 @@ fn needed_by_overflow(lab: &mut Lab<'_>, violation: &Violation) -> Option<Assump
     if let Some(assumption) = needs_attackers_answers(lab, violation) {
         return Some(assumption);
     }
+    if needs_extreme_setup(lab, violation) {
+        return Some(Assumption::ExtremeSetup);
+    }
     needs_arbitrary_numbers(lab, violation).then_some(Assumption::ArbitraryNumbers)
 }
 

@@ -323,18 +323,21 @@ fn sweep(lab: &mut Lab<'_>, mover: Mover, token: Option<Address>, records: &[Rc<
     }
 
     scenario.calls.extend(records[1..].iter().map(|record| record.transaction.clone()));
+    let is_hashed = reads.iter().any(|read| read.is_random) || hashes_block(mover, &run.preimages, now);
     let mut payouts = BTreeMap::new();
     for (offset, moment) in mover.others(now, deciding.before.moment()).chain([(0, now)]) {
         let shifted = lab.vary(&scenario, &[Intervention::Override(0, Override::Block(moment))]);
         let shifted_run = lab.runner.run(&shifted)?;
         // Only the deciding call has to succeed. The claim of a prize may revert for the loser.
         if shifted_run.records[0].succeeded() {
-            let recipients = recipients(&mut lab.runner, shifted_run.last(), token);
+            let mut recipients = recipients(&mut lab.runner, shifted_run.last(), token);
+            if !is_hashed && !is_earlier_draw {
+                recipients.retain(|account| !gets_one_token_unit(&mut lab.runner, shifted_run.last(), token, *account));
+            }
             payouts.insert(offset, BlockPayout { moment, recipients });
         }
     }
 
-    let is_hashed = reads.iter().any(|read| read.is_random) || hashes_block(mover, &run.preimages, now);
     let needed_changes = if is_earlier_draw {
         // A claim by a hashed id works in one block only, which makes two changes.
         3
@@ -355,6 +358,12 @@ fn sweep(lab: &mut Lab<'_>, mover: Mover, token: Option<Address>, records: &[Rc<
     }
     lab.witness.related = related_locations(&reads);
     Some(moved)
+}
+
+/// Whether an account gets the smallest unit of a fungible token. An amount that is computed from the time may round to that in
+/// some blocks, and to nothing in others.
+fn gets_one_token_unit(runner: &mut Runner<'_>, record: &Record, token: Option<Address>, account: Address) -> bool {
+    token.is_some_and(|token| magnitude(runner.ledger(record).change(Asset::Erc20(token), account)) == U256::ONE)
 }
 
 /// How often an account changes between paid and unpaid from one block to the next.

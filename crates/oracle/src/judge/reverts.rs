@@ -216,6 +216,13 @@ fn reverted_call(
     if !observation.branches.iter().any(is_condition) && !has_check() {
         return None;
     }
+    // Whether a test's contract may call another is decided by how the test deploys them.
+    let caller_word: U256 = account.into_word().into();
+    let last_condition = observation.branches.iter().rfind(|branch| is_condition(branch));
+    let rejects_caller = last_condition.is_some_and(|branch| [branch.left, branch.right].contains(&caller_word));
+    if rejects_caller && lab.harness.has_fixed_setup() {
+        return None;
+    }
     let depends =
         |lab: &mut Lab<'_>| reads.iter().any(|slot| passes_on(lab, state, &call, (account, *slot), &reverted));
     (!reads_state && !depends(lab)).then_some(reverted)

@@ -47,7 +47,9 @@ pub fn ether_gain(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Reentry
         } else {
             on_deposits(lab, scenario, violation, judge)
         };
-        gain.map(Judgement::Violated)
+        let gain = gain?;
+        lower_if_victim_chose_attacker(lab, &gain.attack);
+        Some(Judgement::Violated(gain))
     })
 }
 
@@ -68,8 +70,36 @@ pub fn any_gain(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Vec<Trans
         }
         let (proof, attack) = cashed.or(uncashed)?;
         lab.prove(proof);
+        lower_if_victim_chose_attacker(lab, &attack);
         Some(Judgement::Violated(attack))
     })
+}
+
+fn lower_if_victim_chose_attacker(lab: &mut Lab<'_>, attack: &[Transaction]) {
+    if victim_chose_attacker(lab, attack) == Some(true) {
+        let reason = "the victim passes the attacker's contract as a dependency, and loses only what it sends";
+        lab.lower(Level::Information, reason);
+    }
+}
+
+/// Whether the last call names the attacker where a contract is required, and the attacker gains only what that call's sender
+/// pays. A recipient with a hook does not count, since it may as well be an account without code.
+fn victim_chose_attacker(lab: &mut Lab<'_>, attack: &[Transaction]) -> Option<bool> {
+    let call = attack.last()?;
+    let attacker = call.callback.as_ref()?.account;
+    if call.sender == attacker || !call.names(attacker, &lab.harness.calls) {
+        return None;
+    }
+    let scenario = lab.scenario_of(attack.to_vec())?;
+    let run = lab.runner.run(&scenario)?;
+    let ledger = lab.runner.ledger(run.last());
+    let gains =
+        Vec::from_iter(ledger.entries().filter(|(_, holder, change)| *holder == attacker && change.is_positive()));
+    let is_paid_by_victim = gains.iter().all(|(asset, _, gain)| *gain <= -ledger.change(*asset, call.sender));
+    if gains.is_empty() || !is_paid_by_victim {
+        return None;
+    }
+    Some(!flatten::succeeds(lab, &scenario, vec![Transaction { callback: None, ..call.clone() }]))
 }
 
 fn gains_ether(lab: &mut Lab<'_>, attack: Scenario, violation: &Violation) -> Option<Reentry> {
