@@ -99,6 +99,8 @@ impl Ordinary {
                 batches.extend(with_entries(call, &|index| if index == doubled_index { 2 } else { 1 }));
             }
         }
+        // With one array, both ways give the same call.
+        batches.dedup();
         batches.into_iter().map(|batch| self.instead(lab, &[batch])).collect()
     }
 

@@ -3,7 +3,7 @@
 
 use super::caveats::is_division;
 use crate::{
-    attack::{Lab, arguments::others, calls::with_word, numbers},
+    attack::{Lab, arguments::others, calls::with_word},
     experiment::{Intervention, Override, Scenario},
     witness::{Cause, ComparedWord, Place, Violation, operands},
 };
@@ -15,7 +15,7 @@ use bellwether_evm::{
 use bellwether_source::compile::{Semantics, SourceRange};
 use bellwether_syntax::{Syntax, Tree};
 use bellwether_world::{
-    input::{CallTable, Field, FunctionKind, PropertyKind, Transaction, ValuePart},
+    input::{CallTable, Field, FunctionKind, PropertyKind, Transaction, Type, ValuePart},
     world::is_actor,
 };
 use std::collections::BTreeSet;
@@ -213,8 +213,8 @@ fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) -> Option<boo
         return Some(false);
     }
     let call = &run.last().transaction;
-    let arguments: Vec<U256> = numbers(table, call).into_iter().map(|(_, number)| number).collect();
-    if !compared.is_zero() && !is_in_calldata(table, call, compared) && !arguments.contains(&compared) {
+    let arguments = passed_numbers(table, call);
+    if !compared.is_zero() && !arguments.contains(&compared) {
         return Some(false);
     }
     if passes_with_variable_above(lab, &scenario, variable, compared, violation) {
@@ -230,13 +230,16 @@ fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) -> Option<boo
     Some(passes_with_variable_above(lab, &scenario, variable, largest, violation))
 }
 
-/// Whether a word follows the selector. This also finds signed arguments, and those that a proxy's `fallback` forwards.
-fn is_in_calldata(table: &CallTable, call: &Transaction, word: U256) -> bool {
-    let calldata = call.calldata(table);
-    let is_forwarded = table.function(call.call).kind == FunctionKind::Fallback;
-    let mut words = calldata.get(4..).unwrap_or_default().chunks_exact(32).map(U256::from_be_slice);
-    // Offsets and lengths are small, and are no arguments.
-    (is_forwarded || word.bit(255)) && words.any(|other| other == word)
+/// The signed and unsigned arguments of a call. A proxy's `fallback` declares none, so any word after the selector may be one.
+fn passed_numbers(table: &CallTable, call: &Transaction) -> Vec<U256> {
+    let function = table.function(call.call);
+    if function.kind == FunctionKind::Fallback {
+        let calldata = call.calldata(table);
+        return calldata.get(4..).unwrap_or_default().chunks_exact(32).map(U256::from_be_slice).collect();
+    }
+    let mut words = call.words(table);
+    words.retain(|(field, _)| matches!(field.leaf(function), Some(Type::Uint(_) | Type::Int(_))));
+    words.into_iter().map(|(_, word)| word).collect()
 }
 
 /// Whether the violation disappears once a variable exceeds a number. This is taken for granted if no word is larger.

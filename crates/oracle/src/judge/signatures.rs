@@ -28,7 +28,7 @@ use bellwether_world::{
 };
 
 /// The maximum number of arguments that are changed under one signature. Heuristic.
-const MAX_ARGUMENTS: usize = 12;
+const MAX_ARGUMENTS: usize = 32;
 /// The length of a digest, `v`, `r` and `s`. Other calls reach the precompile when address 1 is passed as a token or a recipient.
 const ECRECOVER_INPUT: usize = 128;
 
@@ -199,6 +199,8 @@ pub(crate) fn uncovered(lab: &mut Lab<'_>, scenario: &Scenario, first: &SignedRu
         let original = first.effects_of(lab, scenario, call.clone())?;
         let by_rival = first.effects_of(lab, scenario, Transaction { sender: rival, ..call.clone() });
         let mut words = call.words(table);
+        let function = table.function(call.call);
+        words.retain(|(field, _)| matches!(field.leaf(function), Some(Type::Uint(9..) | Type::Address | Type::Bool)));
         words.truncate(MAX_ARGUMENTS);
         let probe =
             ArgumentProbe { scenario, call, signed: first, words, original, rival, is_open: by_rival.is_some() };
@@ -206,7 +208,7 @@ pub(crate) fn uncovered(lab: &mut Lab<'_>, scenario: &Scenario, first: &SignedRu
         let unsigned = probe.words.iter().find(|(field, word)| probe.is_unsigned(lab, field, *word));
         let Some((field, _)) = unsigned else { return HELD };
         let Field::Argument { index, .. } = field else { return None };
-        let name = &table.function(call.call).inputs[usize::from(*index)].name;
+        let name = &function.inputs[usize::from(*index)].name;
 
         let title = "an argument is not signed";
         let loss = format!("Here {payout}, and the same signature is valid for another `{name}`.");
