@@ -146,15 +146,22 @@ impl Finding {
         !self.witness.caveats.is_empty() || self.is_invented()
     }
 
-    /// The id that it would have in the world of the named test contract, or else in the inferred one.
-    pub fn id_in(&self, suite: Option<&str>) -> String {
-        super::identity::id_in(&self.harness, &self.violation, suite)
+    /// Its id, and the one that earlier releases gave it, which depended on the file's line ends.
+    pub fn ids(&self) -> [String; 2] {
+        let [_, earlier] = super::identity::ids(&self.harness, &self.violation);
+        [self.id.clone(), earlier]
     }
 
-    /// The id that earlier releases gave to all lost state of its contract. Their baselines and saved findings have that.
+    /// The [ids](Self::ids) that it would have in the world of the named test contract, or else in the inferred one.
+    pub fn ids_in(&self, suite: Option<&str>) -> [String; 2] {
+        super::identity::ids_in(&self.harness, &self.violation, suite)
+    }
+
+    /// The id that earlier releases gave it, which their baselines and saved findings have. All lost state of a contract had one.
     pub fn former_id(&self) -> Option<String> {
-        let violation = Violation { place: contract_place(&self.harness), ..self.violation };
-        self.is_lost_state().then(|| super::identity::id(&self.harness, &violation))
+        let place = if self.is_lost_state() { contract_place(&self.harness) } else { self.violation.place };
+        let [_, former] = super::identity::ids(&self.harness, &Violation { place, ..self.violation });
+        (former != self.id).then_some(former)
     }
 
     /// Whether a call that changed state reverts after an upgrade.

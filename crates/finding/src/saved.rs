@@ -370,12 +370,13 @@ impl Saved {
 
     /// This finding among those of a layout comparison. Its id changes if its file is moved.
     pub fn among(&self, build: &Build, findings: Vec<Finding>) -> Option<Finding> {
+        let has_id = |it: &Finding| it.ids().contains(&self.id);
         let is_it =
-            |it: &Finding| it.id == self.id || it.violation.oracle == self.oracle && self.has_moved(build, &self.file);
+            |it: &Finding| has_id(it) || it.violation.oracle == self.oracle && self.has_moved(build, &self.file);
         findings
             .into_iter()
             .filter(is_it)
-            .min_by_key(|finding| (finding.id != self.id, finding.lines.line.abs_diff(self.line)))
+            .min_by_key(|finding| (!has_id(finding), finding.lines.line.abs_diff(self.line)))
     }
 
     /// Whether its contract, or this file, is no longer where it was.

@@ -59,10 +59,9 @@ impl Baseline {
 
     /// A finding stays known when it is shown from another world.
     fn has(&self, finding: &Finding) -> bool {
-        let mut worlds = self.suites.iter().map(|suite| Some(suite.as_str())).chain([None]);
-        self.ids.contains(&finding.id)
-            || finding.former_id().is_some_and(|id| self.ids.contains(&id))
-            || worlds.any(|world| self.ids.contains(&finding.id_in(world)))
+        let worlds = self.suites.iter().map(|suite| Some(suite.as_str())).chain([None]);
+        let in_worlds = worlds.flat_map(|world| finding.ids_in(world));
+        finding.ids().into_iter().chain(finding.former_id()).chain(in_worlds).any(|id| self.ids.contains(&id))
     }
 }
 

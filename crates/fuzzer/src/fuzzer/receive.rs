@@ -74,7 +74,7 @@ impl Session {
 
 /// Whether a session has this finding.
 fn knows(session: &Session, id: &str) -> bool {
-    session.findings().iter().any(|finding| finding.id == id)
+    session.findings().iter().flat_map(|finding| finding.ids()).any(|known| known == id)
 }
 
 /// Accepts a sequence only if this session could have generated it. It may have `max_depth` calls and one more.
