@@ -10,8 +10,10 @@ impl Globs {
     /// Compiles patterns. An invalid one matches nothing; [`check`] reports it.
     pub(super) fn new(patterns: &[String]) -> Self {
         let mut set = GlobSetBuilder::new();
-        for glob in patterns.iter().filter_map(|pattern| compile(pattern).ok()) {
-            set.add(glob);
+        for pattern in patterns {
+            for glob in compile(pattern).ok().into_iter().chain(as_windows_path(pattern)) {
+                set.add(glob);
+            }
         }
         Self(set.build().unwrap_or_default())
     }
@@ -28,7 +30,24 @@ impl Globs {
 /// # Errors
 /// A description of the mistake.
 pub fn check(pattern: &str) -> Result<(), String> {
+    // TOML and JSON read the `\t` of "src\tokens" as a tab.
+    if pattern.contains(char::is_control) {
+        return Err("a backslash has made a control character; write `/` between folders".to_owned());
+    }
+    if as_windows_path(pattern).is_some() {
+        return Ok(());
+    }
     compile(pattern).map(|_| ()).map_err(|error| error.kind().to_string())
+}
+
+/// The pattern with its backslashes between folders. `src\*.sol` may also escape its star, so both readings apply.
+fn as_windows_path(pattern: &str) -> Option<Glob> {
+    // No name of a file starts with a closing bracket.
+    let only_escapes = pattern.contains(r"\]") || pattern.contains(r"\}");
+    if !pattern.contains('\\') || only_escapes {
+        return None;
+    }
+    compile(&pattern.replace(r"\\", "/").replace('\\', "/")).ok()
 }
 
 /// `*` stays within a folder, `**` does not; a pattern without a slash matches at any depth, as in `.gitignore`.
@@ -60,6 +79,27 @@ mod tests {
             ("{a,b}/*.sol", "b/C.sol", true),
         ] {
             assert_eq!(Globs::new(&[pattern.to_owned()]).matches(path), matched, "{pattern} on {path}");
+        }
+    }
+
+    #[test]
+    fn backslashes_separate_folders() {
+        for pattern in [r"src\old", r"src\old\", r".\src\old\**", r"src\\old", r"src\*\B.sol", r"src\{old,new}/*.sol"] {
+            let globs = Globs::new(&[pattern.to_owned()]);
+            assert_eq!(check(pattern), Ok(()));
+            assert!(globs.matches("src/old/B.sol") && !globs.matches("src/B.sol"), "{pattern}");
+        }
+        assert!(check("src\tokens").unwrap_err().ends_with("write `/` between folders"));
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn a_backslash_still_escapes() {
+        for (pattern, matched, other) in
+            [(r"\[a\].sol", "[a].sol", "a.sol"), (r"src/A\*.sol", "src/A*.sol", "src/AB.sol")]
+        {
+            let globs = Globs::new(&[pattern.to_owned()]);
+            assert!(globs.matches(matched) && !globs.matches(other), "{pattern}");
         }
     }
 
