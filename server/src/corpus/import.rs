@@ -9,7 +9,7 @@ use bellwether_search::corpus::{
     formats::{Adopted, Adoption, ForeignCall, read},
     store::CorpusStore,
 };
-use bellwether_source::project::{MAX_MIB, read_bytes};
+use bellwether_source::project::{MAX_MIB, decode_any_encoding, read_bytes};
 use bellwether_world::harness::Harness;
 use flate2::read::GzDecoder;
 use std::{
@@ -154,5 +154,5 @@ fn text(file: &Path) -> Result<String> {
         }
         bytes = unpacked;
     }
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
+    Ok(decode_any_encoding(&bytes).unwrap_or_else(|| String::from_utf8_lossy(&bytes).into_owned()))
 }

@@ -315,9 +315,11 @@ impl Project {
         project.boundary = Boundary::around(&root, workspace);
         project.confine_tests();
         project.warnings.extend(openzeppelin::warnings(&project.root));
+        project.warnings.extend(node::check_manifest(&project.root));
         project.read_config(settings);
         project.read_harness_configs();
         project.check_source_folders();
+        project.check_test_folder();
         let permissions = project.host.iter().flat_map(|host| &host.permissions);
         project.readable = permissions.filter(|(_, may_read)| *may_read).map(|(path, _)| path.clone()).collect();
         Ok(project)
@@ -342,6 +344,18 @@ impl Project {
                 None => format!("{missing}; make it, or name the right one (`{key}`)"),
             };
             self.warnings.push(ProjectWarning { file: file.clone(), line: None, message });
+        }
+    }
+
+    /// Warns if the `test` of `foundry.toml` names no folder. Projects without tests often spell out the default.
+    fn check_test_folder(&mut self) {
+        let Some(folder) = self.test_folders.first() else { return };
+        let is_named = self.layout == Layout::Foundry && *folder != self.root.join("test");
+        // A folder outside of the workspace has had its warning.
+        if is_named && !folder.exists() && self.boundary.holds(folder) {
+            let missing = format!("there is no folder {} to look for tests in", folder.display());
+            let message = format!("{missing}; make it, or name the right one (`test`)");
+            self.warnings.push(ProjectWarning { file: Some(self.root.join(foundry_toml::FILE)), line: None, message });
         }
     }
 

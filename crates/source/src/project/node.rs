@@ -2,10 +2,10 @@
 //! the package's `exports`.
 
 use super::{
-    document,
+    document::{self, read_any_encoding},
     model::Project,
     paths::{is_in_node_modules, resolve},
-    regular_file::read_bytes,
+    warning::ProjectWarning,
 };
 use foundry_compilers::artifacts::remappings::Remapping;
 use serde_json::Value;
@@ -61,8 +61,25 @@ pub(super) fn major_version(root: &Path, name: &str) -> Option<u64> {
     version.as_str()?.trim_start_matches(['^', '~', '=']).split('.').next()?.parse().ok()
 }
 
+/// A warning if the root has a `package.json` that cannot be used.
+pub(super) fn check_manifest(root: &Path) -> Option<ProjectWarning> {
+    let file = root.join("package.json");
+    if !file.is_file() {
+        return None;
+    }
+    let (line, problem) = match read_any_encoding(&file) {
+        Ok(text) => {
+            let error = serde_json::from_str::<Value>(&text).err()?;
+            (Some(error.line()), format!("is not valid JSON: {error}"))
+        }
+        Err(error) => (None, format!("cannot be read: {error}")),
+    };
+    let message = format!("{problem}; the versions that it names are ignored until that is fixed");
+    Some(ProjectWarning { file: Some(file), line, message })
+}
+
 fn manifest(package: &Path) -> Option<Value> {
-    serde_json::from_slice(&read_bytes(&package.join("package.json")).ok()?).ok()
+    serde_json::from_str(&read_any_encoding(&package.join("package.json")).ok()?).ok()
 }
 
 /// Resolves a subpath through `exports`: an exact entry, or else the pattern with the longest prefix.
@@ -83,5 +100,32 @@ fn target(entry: &Value) -> Option<&str> {
         Value::Array(fallbacks) => fallbacks.iter().find_map(target),
         Value::Object(conditions) => target(conditions.get("default")?),
         _ => entry.as_str().filter(|path| path.starts_with("./")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::project::tree::Tree;
+
+    #[test]
+    fn a_manifest_is_read_in_any_encoding() {
+        let versions = br#""devDependencies": {"hardhat": "^3.0.1", "solc": "0.8.19"}}"#;
+        for start in [&b"\xef\xbb\xbf{"[..], &b"{\"author\": \"Ren\xe9\", "[..]] {
+            let tree = Tree::new("//- A.sol");
+            std::fs::write(tree.path("package.json"), [start, &versions[..]].concat()).unwrap();
+            let project = tree.load("");
+            assert_eq!(major_version(tree.root(), "hardhat"), Some(3));
+            assert_eq!(project.compiler_hints(), [semver::Version::new(0, 8, 19)]);
+            assert_eq!(project.warnings, []);
+        }
+    }
+
+    #[test]
+    fn an_invalid_manifest_in_the_root_is_reported() {
+        let tree = Tree::new("//- package.json\n{\n\"a\": 1,\n}");
+        let warning = "package.json:3: is not valid JSON: trailing comma at line 3 column 1; the versions that it names are \
+                       ignored until that is fixed";
+        assert_eq!(tree.show_warnings(&tree.load("")), [warning]);
     }
 }

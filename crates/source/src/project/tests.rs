@@ -142,6 +142,19 @@ fn tests_and_warnings(tree: &Tree, project: &Project) -> (String, Vec<String>) {
 }
 
 #[test]
+fn a_missing_test_folder_is_reported_unless_it_is_the_default() {
+    let warnings = |folder: &str| {
+        let tree = Tree::new(&format!("//- src/\n//- checks/\n//- foundry.toml\n[profile.default]\ntest = '{folder}'"));
+        tree.show_warnings(&tree.load(""))
+    };
+    let missing =
+        "foundry.toml: there is no folder check to look for tests in; make it, or name the right one (`test`)";
+    assert_eq!(warnings("check"), [missing]);
+    assert_eq!(warnings("checks"), [""; 0]);
+    assert_eq!(warnings("test"), [""; 0]);
+}
+
+#[test]
 fn a_test_folder_outside_of_the_workspace_is_refused_unless_the_user_names_it() {
     for (files, warning) in [
         (
@@ -171,7 +184,7 @@ fn a_test_folder_outside_of_the_workspace_is_refused_unless_the_user_names_it() 
             assert_eq!(project.may_write_test(&tree.path("out/A.t.sol")), directory.is_some());
         }
         // A folder outside the root but inside the workspace is allowed.
-        let tree = Tree::new(&files.replace("../../out", "../other"));
+        let tree = Tree::new(&(files.replace("../../out", "../other") + "\n//- w/other/"));
         let project = Project::load_in(&tree.path("w/p"), Some(&tree.path("w"))).unwrap();
         assert_eq!(tests_and_warnings(&tree, &project), ("w/other".to_owned(), vec![]), "{files}");
         assert!(project.may_write_test(&tree.path("w/other/A.t.sol")));

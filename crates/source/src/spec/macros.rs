@@ -5,7 +5,7 @@ use super::{
     expression::Expression,
     parser::{Parsed, parse},
 };
-use crate::project::{DocumentNode, Project, read_text};
+use crate::project::{DocumentNode, Project, read_any_encoding};
 use std::cell::OnceCell;
 use walkdir::{DirEntry, WalkDir};
 
@@ -108,10 +108,7 @@ impl<'a> Macros<'a> {
 impl MacroFile {
     fn new(name: String, text: std::io::Result<String>) -> Self {
         let document = match text {
-            Ok(text) => {
-                let without_bom = text.trim_start_matches('\u{feff}');
-                DocumentNode::from_yaml(without_bom).map_err(|(line, why)| format!("{name}:{line}: {why}"))
-            }
+            Ok(text) => DocumentNode::from_yaml(&text).map_err(|(line, why)| format!("{name}:{line}: {why}")),
             Err(error) => Err(format!("{name} cannot be read: {error}")),
         };
         Self { name, document }
@@ -141,7 +138,7 @@ fn project_files(project: &Project) -> Vec<MacroFile> {
     let mut files = Vec::new();
     for entry in walk.filter_entry(is_searched).flatten() {
         if is_macro_file(&entry) {
-            files.push(MacroFile::new(project.relative(entry.path()), read_text(entry.path())));
+            files.push(MacroFile::new(project.relative(entry.path()), read_any_encoding(entry.path())));
         }
     }
     files

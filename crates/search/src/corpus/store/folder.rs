@@ -2,7 +2,10 @@
 //! hashes are ever removed; anything else in the folder stays.
 
 use bellwether_finding::{Saved, check_format};
-use bellwether_source::compile::{StoredFile, folders, hash, surplus, sweep, tagged, write_atomically};
+use bellwether_source::{
+    compile::{StoredFile, folders, hash, surplus, sweep, tagged, write_atomically},
+    project::{decode_any_encoding, read_any_encoding},
+};
 use bellwether_world::harness::Key;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -113,13 +116,14 @@ pub(super) struct Listed {
 impl Listed {
     /// The text of the file.
     pub(super) fn read(&self) -> std::io::Result<String> {
-        let mut text = String::new();
+        let mut bytes = Vec::new();
         // The file may have grown since it was listed.
-        std::fs::File::open(&self.path)?.take(MAX_FILE + 1).read_to_string(&mut text)?;
-        if text.len() as u64 > MAX_FILE {
+        std::fs::File::open(&self.path)?.take(MAX_FILE + 1).read_to_end(&mut bytes)?;
+        if bytes.len() as u64 > MAX_FILE {
             return Err(std::io::Error::new(std::io::ErrorKind::InvalidData, "more than 1 MiB"));
         }
-        Ok(text)
+        decode_any_encoding(&bytes)
+            .ok_or_else(|| std::io::Error::new(std::io::ErrorKind::InvalidData, "it is not text"))
     }
 
     /// The content of the file; `None` if it is damaged.
@@ -358,7 +362,7 @@ impl Store {
             .collect();
         for (key, kind, name) in files {
             let old = folder_of(&before, &key).join(kind.folder()).join(format!("{name}.json"));
-            let Ok(text) = std::fs::read_to_string(old) else { continue };
+            let Ok(text) = read_any_encoding(&old) else { continue };
             if let Err(error) = write_atomically(&self.path(&key, kind, &name), &text) {
                 return self.give_up(&error.to_string());
             }

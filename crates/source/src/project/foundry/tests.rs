@@ -56,7 +56,7 @@ fn folders_compiler_settings_and_remappings_are_read() {
         [profile.default.fmt]
         line_length = 100
         [unknown]
-        key = 1979-05-27\n//- code/B.sol",
+        key = 1979-05-27\n//- code/B.sol\n//- code/test/",
     );
     assert_eq!(tree.show(&project.sources), ["code"]);
     assert_eq!(tree.show([&project.tests]), ["code/test"]);
