@@ -217,13 +217,15 @@ impl Report {
         }
     }
 
-    /// Adds the files that are not part of a build, one problem for each reason, and its invalid annotations.
+    /// Adds the files that are not part of a build, one problem for each reason, its invalid annotations, and
+    /// the files of other tools that cannot be read.
     pub fn add_left_out(&mut self, name: &str, project: &Project, build: &Build) {
         self.errors.extend(build.left_out.iter().map(|reason| Problem::of_left_out(name, project, reason)));
         for problem in build.annotation_errors().into_iter().map(|error| Problem::of_annotation(name, build, error)) {
             self.skipped.add_problem(Unchecked::Annotation, &problem);
             self.errors.push(problem);
         }
+        self.add_unread_checks(name, project, build);
         for file in &build.later {
             let reason = "the run ended before it was compiled and deployed; allow more `--seconds`";
             self.skipped.add(Unchecked::File, path::path(name, file), reason);

@@ -7,6 +7,10 @@ use super::{
 };
 use bellwether_campaign::Campaign;
 use bellwether_oracle::witness::{Skip, SkipKind};
+use bellwether_source::{
+    compile::Build,
+    project::{Project, openzeppelin},
+};
 use serde_json::Value;
 
 impl Report {
@@ -23,6 +27,19 @@ impl Report {
     /// Records that a part of the base's storage layouts is not known.
     pub fn add_uncompared_layouts(&mut self, project: &str, reason: &str) {
         self.skipped.add(Unchecked::Layout, project.to_owned(), reason);
+    }
+
+    /// Adds the upgrades manifests and the configurations of Echidna and Medusa whose checks are lost, because they cannot be read.
+    pub(super) fn add_unread_checks(&mut self, name: &str, project: &Project, build: &Build) {
+        let manifests = openzeppelin::manifests(&project.root);
+        for warning in &project.warnings {
+            let Some(file) = &warning.file else { continue };
+            let relative = project.relative(file);
+            let is_applied = build.tools().crytic.iter().any(|config| config.file == relative);
+            if manifests.contains(file) || Project::is_harness_config(file) && !is_applied {
+                self.skipped.add(Unchecked::File, path(name, &relative), &warning.message);
+            }
+        }
     }
 
     /// Adds the layouts, upgrades, recordings and stored findings that a campaign did not check.

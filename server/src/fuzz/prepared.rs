@@ -23,7 +23,7 @@ use bellwether_source::{
 };
 use bellwether_world::{
     harness::HarnessKind,
-    world::{unknown_contracts, unknown_harness_names},
+    world::{unknown_contracts, unknown_harness_names, unmatched_prefixes},
 };
 use std::{
     path::Path,
@@ -155,6 +155,10 @@ impl Prepared {
         let Self { name, project, build, .. } = self;
         unknown_contracts(build, &project.config).iter().for_each(trust::print_warning);
         unknown_harness_names(build).iter().for_each(trust::print_warning);
+        // The build of one file lacks the other harnesses.
+        if self.chosen.is_none() {
+            unmatched_prefixes(build).iter().for_each(trust::print_warning);
+        }
         report.add_left_out(name, project, build);
         build.notes.iter().for_each(|note| output::note(&format!("note: {name}/{note}")));
         build.slow_compilers().iter().for_each(|message| output::note(&format!("note: {message}")));

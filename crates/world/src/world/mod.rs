@@ -54,7 +54,7 @@ pub use blueprint::{Blueprint, minimal_proxy_of};
 pub(crate) use clones::implementation_of;
 pub use codeless::replace_codeless;
 pub use configured::unknown_contracts;
-pub use crytic::unknown_harness_names;
+pub use crytic::{unknown_harness_names, unmatched_prefixes};
 pub use environment::{Account, World, WorldError};
 pub use implementations::are_namesakes;
 pub use inherited::inherited_definition;

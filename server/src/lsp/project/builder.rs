@@ -22,7 +22,7 @@ use bellwether_source::{
     compile::{self, Build, Compiler, CompilerEvent, IncrementalCompiler, Timeouts, Toolchain, Unsaved, programs_in},
     project::{Config, FileRole, Project, ProjectWarning, Run},
 };
-use bellwether_world::world::{unknown_contracts, unknown_harness_names};
+use bellwether_world::world::{unknown_contracts, unknown_harness_names, unmatched_prefixes};
 use std::{
     collections::{BTreeMap, BTreeSet},
     panic::{AssertUnwindSafe, catch_unwind},
@@ -357,6 +357,7 @@ impl BuildLoop {
         }
         project.warnings.extend(unknown_contracts(&build, &project.config));
         project.warnings.extend(unknown_harness_names(&build));
+        project.warnings.extend(unmatched_prefixes(&build));
         let mistakes = mistaken_ignores(&project, &build);
         project.warnings.extend(mistakes);
         let texts = texts_outside(&build, &unsaved);

@@ -7,5 +7,5 @@ mod select;
 
 pub(super) use plan::plan;
 pub use rules::property_kind;
-pub use select::unknown_harness_names;
 pub use select::{config_of, is_scaffolding};
+pub use select::{unknown_harness_names, unmatched_prefixes};

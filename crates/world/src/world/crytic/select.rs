@@ -10,7 +10,7 @@ use bellwether_source::{
     compile::{Build, Contract, ContractId, NodeKind},
     names::{FORGE_TOOLS, FUZZER_TOOLS, HARNESS_PARTS},
     project::{
-        Config, ProjectWarning,
+        Config, ProjectWarning, TestMode,
         crytic::{CryticConfig, Tool},
         suggestion,
     },
@@ -198,6 +198,29 @@ pub fn unknown_harness_names(build: &Build) -> Vec<ProjectWarning> {
                     "the filter entry `{entry}` matches no function{}",
                     suggestion(signature, known.iter().map(String::as_str))
                 ));
+            }
+        }
+    }
+    warnings
+}
+
+/// Warns about each Echidna `prefix` that no function has, in a build of the whole project. Medusa's prefixes are not
+/// checked, since `medusa init` writes them for every kind of test.
+pub fn unmatched_prefixes(build: &Build) -> Vec<ProjectWarning> {
+    let mut warnings = Vec::new();
+    if !build.failed.is_empty() || !build.later.is_empty() {
+        return warnings;
+    }
+    for config in &build.tools().crytic {
+        if config.tool != Tool::Echidna || config.calls.mode == TestMode::Assertions {
+            continue;
+        }
+        for prefix in &config.calls.prefixes {
+            let mut names = build.contracts.iter().flat_map(|contract| contract.abi.functions.keys());
+            if !names.any(|name| name.starts_with(prefix.as_str())) {
+                let message =
+                    format!("the prefix `{prefix}` matches no function, so it selects no property; correct `prefix`");
+                warnings.push(ProjectWarning { file: Some(build.root.join(&config.file)), line: None, message });
             }
         }
     }
