@@ -1,7 +1,7 @@
 //! `bellwether diff`: how a project behaves differently from a git revision.
 
 use crate::{
-    baseline::{self, Baseline, first_error, without_via_ir},
+    baseline::{self, Baseline, first_error_on_disk, without_via_ir},
     deadline::Deadline,
     output,
     roots::{given_file, project_name},
@@ -95,7 +95,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let mut report = match &before {
         Some(before) => compare(arguments, project, [before, &build], file.as_deref(), seed, interrupted)?,
         None if build.failed.is_empty() => DiffReport::default(),
-        None => bail!("the project does not compile: {}; fix that first", first_error(project, &build)),
+        None => bail!("the project does not compile: {}; fix that first", first_error_on_disk(project, &build)),
     };
     report.not_compared.extend(baseline.other_files(project, &build, file.as_deref()));
     baseline.missing(&build).iter().for_each(|note| report.skip(Skip::new("package", note, "")));

@@ -1,7 +1,7 @@
 //! `bellwether mutate`: which changes of the code the project's tests miss.
 
 use crate::{
-    baseline::{self, first_error, without_via_ir},
+    baseline::{self, first_error_on_disk, without_via_ir},
     fuzz::changed_since,
     output,
     roots::{given_file, project_name},
@@ -134,7 +134,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         options.lines = Some(in_contracts(options.lines.take(), &build, &arguments.search));
     }
     let is_mutated = |file: &String| options.lines.iter().flatten().any(|it| project.relative(&it.file) == *file);
-    let does_not_compile = || format!("the project does not compile: {}; fix that first", first_error(project, &build));
+    let does_not_compile =
+        || format!("the project does not compile: {}; fix that first", first_error_on_disk(project, &build));
     if build.failed.iter().any(is_mutated) {
         bail!(does_not_compile());
     }

@@ -1,7 +1,7 @@
 //! `bellwether suggest`: annotations that held while the project was fuzzed.
 
 use crate::{
-    baseline::first_error,
+    baseline::first_error_on_disk,
     deadline::Deadline,
     output::{self, Format},
     roots::given_file,
@@ -109,7 +109,7 @@ fn find(arguments: &Arguments, setup: &RunSetup, seed: u64) -> Result<Suggestion
     if contracts.is_empty() && build.failed.is_empty() {
         bail!("{}: no deployable contract; give a project's folder or a .sol file with one", arguments.path.display());
     } else if contracts.is_empty() {
-        bail!("the project does not compile: {}; fix that first", first_error(project, &build));
+        bail!("the project does not compile: {}; fix that first", first_error_on_disk(project, &build));
     }
     let campaign = explore(arguments, (&build, &project.config), &contracts, seed, interrupted)?;
     let (survey, mut found) = (campaign.survey(), Suggestions::default());

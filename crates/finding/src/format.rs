@@ -29,7 +29,8 @@ impl NewerFormat {
         }
     }
 
-    fn is_whole_number(&self) -> bool {
+    /// Whether a release can have written the format.
+    pub fn is_whole_number(&self) -> bool {
         self.found.bytes().all(|byte| byte.is_ascii_digit())
     }
 }

@@ -236,7 +236,7 @@ fn marks(comment: &str) -> impl Iterator<Item = (usize, &str)> {
 fn read(written: &str) -> Result<(Vec<&'static str>, String), String> {
     let (names, reason) = written.split_once(':').unwrap_or((written, ""));
     let mut oracles = Vec::new();
-    for name in names.split([',', ' ', '\t']).filter(|name| !name.is_empty()) {
+    for name in names.split(|letter: char| letter == ',' || letter.is_whitespace()).filter(|name| !name.is_empty()) {
         let Some(id) = OracleMeta::ids().chain(NON_ORACLES).find(|id| *id == name) else {
             // Without a colon, the remaining words are probably the reason and not oracle ids.
             if !oracles.is_empty() && !written.contains(':') {

@@ -4,8 +4,8 @@ use bellwether_campaign::IdleIgnore;
 use bellwether_finding::IgnoreMistake;
 use bellwether_fuzzer::{Event, Remark};
 use bellwether_source::{
-    compile::{Build, ContractId, LeftOut, LineIndex, SourceRange},
-    project::{Project, read_text},
+    compile::{Build, ContractId, LeftOut, SourceRange},
+    project::Project,
 };
 
 /// The subject of a problem.
@@ -45,9 +45,7 @@ impl Problem {
 
     /// The problem for files that were left out of a build.
     pub(super) fn of_left_out(name: &str, project: &Project, reason: &LeftOut) -> Self {
-        // A file that does not compile is not part of the build, so its lines are counted in the file itself.
-        let text = reason.span.and_then(|_| read_text(&reason.file).ok()).unwrap_or_default();
-        let line = reason.span.map_or(1, |span| LineIndex::new(&text).line(span.start));
+        let line = reason.line_on_disk().unwrap_or(1);
         let is_root = reason.file == project.root;
         Self {
             kind: ProblemKind::Compiling,

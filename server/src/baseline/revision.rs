@@ -236,6 +236,13 @@ pub(crate) fn without_via_ir(project: &Project) -> Project {
     project
 }
 
+/// Like [`first_error`], with the line. `build` must be of the files on disk.
+pub(crate) fn first_error_on_disk(project: &Project, build: &Build) -> String {
+    let Some(reason) = build.left_out.first() else { return first_error(project, build) };
+    let line = reason.line_on_disk().map(|line| format!(":{line}")).unwrap_or_default();
+    format!("{}{line}: {}", project.relative(&reason.file), reason.message.trim_end_matches('.'))
+}
+
 /// The first reason why a file in `build` failed to compile.
 pub(crate) fn first_error(project: &Project, build: &Build) -> String {
     let errors = build

@@ -38,6 +38,7 @@ fn comments_of_every_form_are_read() {
         ("\n/* bellwether-ignore assertion: meant */ x", "2: assertion: meant"),
         ("/**\n * Witness.\n * bellwether-ignore assertion: meant\n */\nx", "3: assertion: meant"),
         ("a; // b\r/**\r * bellwether-ignore assertion: meant\r */\rx", "3: assertion: meant"),
+        ("// bellwether-ignore\u{a0}assertion\u{a0}: meant\nx", "1: assertion: meant"),
         ("/// bellwether-ignore assertion:meant\r\nx", "1: assertion: meant"),
     ] {
         assert_eq!(comments(text), [read], "{text:?}");

@@ -1,7 +1,7 @@
 //! A [`Build`] is the result of one compilation of a project: sources with their syntax trees, contracts with their bytecode,
 //! and the compiler's diagnostics. It is immutable, and knows nothing of how it was made.
 
-use crate::project::{PropertyConfigs, TestConfig};
+use crate::project::{PropertyConfigs, TestConfig, read_bytes};
 use alloy_json_abi::JsonAbi;
 use alloy_primitives::{Address, Bytes};
 use bellwether_syntax::{Ast, ContractKind, LineIndex, Span, tokens::find_word};
@@ -358,4 +358,14 @@ pub struct LeftOut {
     pub span: Option<Span>,
     /// One line with the problem, the number of blocked files, and the fix.
     pub message: String,
+}
+
+impl LeftOut {
+    /// The line of the problem, from 1. A file that does not compile is not part of the build, so it is read again.
+    #[doc(hidden)]
+    pub fn line_on_disk(&self) -> Option<u32> {
+        let start = self.span?.start;
+        let bytes = read_bytes(&self.file).ok()?;
+        Some(LineIndex::new(&String::from_utf8_lossy(&bytes)).line(start))
+    }
 }

@@ -31,8 +31,12 @@ impl File {
     /// A foreign file without annotations, whose imports are not resolved yet.
     ///
     /// # Errors
-    /// As [`Header::read`].
+    /// If the text starts with a byte-order mark, and as [`Header::read`].
     pub(super) fn new(name: &str, role: FileRole, path: PathBuf, text: String) -> Result<Self, (Span, String)> {
+        if text.starts_with('\u{feff}') {
+            let message = "starts with a byte-order mark, which solc rejects: save the file as UTF-8 without BOM";
+            return Err((Span::new(0, 3), message.to_owned()));
+        }
         Ok(Self {
             path,
             digest: hash([name, &text]),

@@ -7,7 +7,9 @@ use super::{
     closures::{Closures, FileId},
     file::File,
     header::Header,
-    imports::{ForgeRules, add_remappings, in_stored_case, relative_remappings, resolve, source_name},
+    imports::{
+        ForgeRules, add_remappings, apply_remappings, in_stored_case, relative_remappings, resolve, source_name,
+    },
     optional,
     wrapped_files::{self, Wrapped},
     wrappers,
@@ -25,6 +27,9 @@ use std::{
     sync::Arc,
 };
 
+/// The advice for an import whose remapping is spelled as on Windows.
+pub(super) const BACKSLASH_REMEDY: &str = "its remapping has backslashes, so write `/` between the folders";
+
 /// An unresolved import.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct MissingImport {
@@ -34,6 +39,13 @@ pub(super) struct MissingImport {
     pub(super) span: Span,
     /// The imported path, as written.
     pub(super) target: String,
+}
+
+impl MissingImport {
+    pub(super) fn is_remapped_with_backslashes(&self, project: &Project) -> bool {
+        let place = apply_remappings(&project.remappings, &self.importer, &self.target);
+        place.contains('\\') && !self.target.contains('\\')
+    }
 }
 
 /// Sources by name, with the errors from reading them.
@@ -242,7 +254,7 @@ impl Graph {
             }
         }
         graph.report_unreadable(&edges, &unreadable);
-        graph.report_missing();
+        graph.report_missing(project);
         let imports: Vec<_> = edges.iter().map(|(it, found)| (&*it.importer, &*it.target, &**found)).collect();
         add_remappings(&mut graph.remappings, &imports);
         graph.remappings.sort_by(|a, b| (&a.context, &a.name, &a.path).cmp(&(&b.context, &b.name, &b.path)));
@@ -307,12 +319,16 @@ impl Graph {
         }
     }
 
-    fn report_missing(&mut self) {
+    fn report_missing(&mut self, project: &Project) {
         self.missing.sort_by(|a, b| (&a.importer, a.span).cmp(&(&b.importer, b.span)));
-        for MissingImport { importer, span, target } in &self.missing {
-            let remedy = match target.starts_with('.') {
-                true => "there is no such file; correct the path, or add the file",
-                false => "install what it names, or add a remapping for it",
+        for import in &self.missing {
+            let MissingImport { importer, span, target } = import;
+            let remedy = if target.starts_with('.') {
+                "there is no such file; correct the path, or add the file"
+            } else if import.is_remapped_with_backslashes(project) {
+                BACKSLASH_REMEDY
+            } else {
+                "install what it names, or add a remapping for it"
             };
             let message = format!("import \"{target}\" cannot be found: {remedy}");
             let error = error_at(&self.files[importer].path, Some(*span), message);

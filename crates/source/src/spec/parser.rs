@@ -11,6 +11,8 @@ const MAX_TOKENS: usize = 1_000;
 /// The deepest nesting of expressions.
 const MAX_DEPTH: usize = 40;
 const UNITS: [&str; 8] = ["wei", "gwei", "ether", "seconds", "minutes", "hours", "days", "weeks"];
+/// The quotes that word processors and chat programs put in place of `"` and `'`.
+const CURLY_QUOTES: [&str; 4] = ["“", "”", "„", "‘"];
 const RESERVED: [&str; 6] = ["old", "let", "in", "forall", "true", "false"];
 
 /// A syntax error, with the end of the text that was read.
@@ -329,6 +331,11 @@ impl<'a> Parser<'a> {
     }
 
     fn expected(&self, what: &str) -> SyntaxError {
+        // `{:msg` takes any token as its value, so there the mistake shows one token later.
+        let mut nearby = self.tokens.iter().skip(self.at.saturating_sub(1)).take(2);
+        if let Some(quote) = nearby.find(|token| CURLY_QUOTES.contains(&token.text)) {
+            return self.error(format!("`{}` is a curly quote; write `\"` on both sides of the text", quote.text));
+        }
         let found = self.peek().map_or_else(|| "at its end".to_owned(), |token| format!("before `{}`", token.text));
         self.error(format!("expected {what} {found}"))
     }
@@ -380,6 +387,8 @@ mod tests {
         for (text, message) in [
             ("a +", "expected an expression before `;`"),
             ("a b", "expected `;` before `b`"),
+            ("{:msg “is set”} a", "`“` is a curly quote; write `\"` on both sides of the text"),
+            ("“is set” a", "`“` is a curly quote; write `\"` on both sides of the text"),
             ("forall (i in a) true", "expected a type and a name"),
             (&deep, "it is nested more than 40 levels deep; split it"),
         ] {

@@ -26,8 +26,8 @@ impl SkippedFiles {
 
     pub(super) fn add(&mut self, file: &Listed, error: &RecordError) {
         let files = match error {
-            RecordError::Newer(_) => &mut self.newer,
-            RecordError::Damaged(_) => &mut self.damaged,
+            RecordError::Newer(format) if format.is_whole_number() => &mut self.newer,
+            RecordError::Newer(_) | RecordError::Damaged(_) => &mut self.damaged,
         };
         files.push((file.path.clone(), error.to_string()));
     }
