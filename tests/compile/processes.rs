@@ -119,7 +119,7 @@ fn a_second_crash_is_reported_and_the_next_build_retries() {
     let build = scripted.build();
     let told = format!(
         "solc {VERSION} was killed by signal 9 while it compiled A.sol, and once more when it was started again. If memory is short, close \
-         other programs; the next save tries again. Until then the last code that compiled is fuzzed"
+         other programs. In an editor, the next save tries again, and the last code that compiled is fuzzed until then"
     );
     assert_eq!(errors(&build), [told]);
     assert_eq!(build.failed.iter().collect::<Vec<_>>(), ["A.sol"]);
@@ -134,8 +134,8 @@ fn a_hung_compiler_is_killed_with_its_children_and_reported() {
     let mut scripted = Scripted::new(hang, short_answers());
     let build = scripted.build();
     let told = format!(
-        "solc {VERSION} gave no answer within 4 s while it compiled A.sol, and was ended. The next save starts it again; until then the last \
-         code that compiled is fuzzed"
+        "solc {VERSION} gave no answer within 4 s while it compiled A.sol, and was ended. If the machine is busy, try again later. \
+         In an editor, the next save tries again, and the last code that compiled is fuzzed until then"
     );
     assert_eq!(errors(&build), [told]);
     for file in ["parent", "child"] {
@@ -159,8 +159,8 @@ fn a_via_ir_test_that_times_out_does_not_block_contracts() {
     assert_eq!(names(&build), ["A"]);
     assert_eq!(build.failed.iter().collect::<Vec<_>>(), ["test/A.t.sol"]);
     let told = format!(
-        "solc {VERSION} gave no answer within 4 s while it compiled test/A.t.sol, and was ended. The next save starts it again; until then the \
-         last code that compiled is fuzzed"
+        "solc {VERSION} gave no answer within 4 s while it compiled test/A.t.sol, and was ended. If the machine is busy, try again later. \
+         In an editor, the next save tries again, and the last code that compiled is fuzzed until then"
     );
     assert_eq!(errors(&build), [told]);
     scripted.sandbox.write("well", "");

@@ -156,7 +156,13 @@ impl<'a> Reasons<'a> {
                 {
                     format!("`{}` is missing: {files} for it; correct the path, or add the file", imports[0].target)
                 }
-                None => format!("`{package}` is missing: {files} for it; {}", install(&self.project.root, &package)),
+                None => {
+                    let remapped_to = (place != imports[0].target).then_some(place.as_str());
+                    format!(
+                        "`{package}` is missing: {files} for it; {}",
+                        install(&self.project.root, &package, remapped_to)
+                    )
+                }
             };
             let first = imports[0];
             LeftOut { file: self.graph.files[&first.importer].path.clone(), span: Some(first.span), message }
@@ -245,8 +251,8 @@ fn submodule(root: &Path, package: &str, place: &str) -> Option<String> {
 /// Libraries that Foundry installs from their repositories. The npm packages with these names are unofficial.
 const FOUNDRY_LIBRARIES: [(&str, &str); 2] = [("forge-std", "foundry-rs/forge-std"), ("ds-test", "dapphub/ds-test")];
 
-/// The advice for a package that is not installed.
-fn install(root: &Path, package: &str) -> String {
+/// The advice for a package that is not installed. A remapping may lead its import to another file.
+fn install(root: &Path, package: &str, remapped_to: Option<&str>) -> String {
     let manifest = read_any_encoding(&root.join("package.json")).unwrap_or_default();
     let listed = manifest.contains(&format!("\"{package}\""));
     let (add, all) = if root.join("yarn.lock").is_file() {
@@ -257,14 +263,18 @@ fn install(root: &Path, package: &str) -> String {
         ("npm install --save-dev", "npm install")
     };
     let of_foundry = FOUNDRY_LIBRARIES.iter().find(|(name, _)| *name == package);
+    let remap = match remapped_to {
+        Some(file) => format!("correct its remapping, which leads to `{file}`"),
+        None => "add a remapping for it".to_owned(),
+    };
     if listed {
         format!("run `{all}`")
     } else if let Some((_, repository)) = of_foundry {
-        format!("run `forge install {repository}`, or add a remapping for it")
+        format!("run `forge install {repository}`, or {remap}")
     } else if !manifest.is_empty() || package.starts_with('@') {
-        format!("run `{add} {package}`, or add a remapping for it")
+        format!("run `{add} {package}`, or {remap}")
     } else {
-        "install it, or add a remapping for it".to_owned()
+        format!("install it, or {remap}")
     }
 }
 
@@ -282,10 +292,12 @@ mod tests {
     #[test]
     fn foundry_libraries_are_installed_with_forge() {
         let folder = tempfile::tempdir().unwrap();
-        let advice = |package| install(folder.path(), package);
+        let advice = |package| install(folder.path(), package, None);
         std::fs::write(folder.path().join("package.json"), "{ \"devDependencies\": { \"ds-test\": \"*\" } }").unwrap();
         assert_eq!(advice("forge-std"), "run `forge install foundry-rs/forge-std`, or add a remapping for it");
         assert_eq!(advice("solady"), "run `npm install --save-dev solady`, or add a remapping for it");
+        let remapped = install(folder.path(), "solady", Some("lib/solady/A.sol"));
+        assert!(remapped.ends_with("or correct its remapping, which leads to `lib/solady/A.sol`"), "{remapped}");
         assert_eq!(advice("ds-test"), "run `npm install`");
     }
 

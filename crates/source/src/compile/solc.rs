@@ -87,7 +87,7 @@ pub enum SolcError {
     /// The compiler crashed, and crashed again on the retry.
     #[error(
         "solc {version} {how} while it compiled {files}, and once more when it was started again. If memory is short, close other \
-         programs; the next save tries again. Until then the last code that compiled is fuzzed"
+         programs. In an editor, the next save tries again, and the last code that compiled is fuzzed until then"
     )]
     Died {
         /// The compiler version.
@@ -99,8 +99,8 @@ pub enum SolcError {
     },
     /// The compiler timed out and was killed.
     #[error(
-        "solc {version} gave no answer within {} s while it compiled {files}, and was ended. The next save starts it again; until then \
-         the last code that compiled is fuzzed",
+        "solc {version} gave no answer within {} s while it compiled {files}, and was ended. If the machine is busy, try again \
+         later. In an editor, the next save tries again, and the last code that compiled is fuzzed until then",
         limit.as_secs_f32()
     )]
     Hung {
@@ -363,7 +363,10 @@ impl AnswerError {
     fn words(self, limit: Duration) -> String {
         match self {
             Self::Died(how) => format!("its process {how}"),
-            Self::Hung => format!("it said nothing within {} s", limit.as_secs_f32()),
+            Self::Hung => format!(
+                "it said nothing within {} s, which may only mean that the machine is busy",
+                limit.as_secs_f32()
+            ),
             Self::Threw(words) | Self::Malformed(words) => words,
             Self::Start(error) => error.to_string(),
         }
