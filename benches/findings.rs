@@ -20,6 +20,15 @@ const USAGE: &str = "usage: cargo bench --bench findings -- EXECUTABLE FOLDER SU
 #[derive(Deserialize)]
 struct Report {
     findings: Vec<Finding>,
+    #[serde(default)]
+    errors: Vec<Problem>,
+}
+
+/// A compiler error, or a contract that could not be fuzzed.
+#[derive(Deserialize)]
+struct Problem {
+    file: String,
+    message: String,
 }
 
 #[derive(Deserialize)]
@@ -52,7 +61,12 @@ fn run() -> Result<(), Box<dyn Error>> {
             line(&format!("| {name}: no report | | | | |"));
             continue;
         }
-        let Report { findings } = serde_json::from_slice(&output.stdout).map_err(|error| format!("{name}: {error}"))?;
+        let Report { findings, errors } =
+            serde_json::from_slice(&output.stdout).map_err(|error| format!("{name}: {error}"))?;
+        // A project that has not compiled would otherwise look clean.
+        for Problem { file, message } in errors {
+            say(&format!("{name}/{file}: {message}"));
+        }
         let counts = counts(&findings);
         totals.iter_mut().zip(counts).for_each(|(total, count)| *total += count);
         line(&row(&name.to_string(), counts));
