@@ -280,3 +280,29 @@ fn under_forge_the_test_for_a_rule_fails_on_the_edit_alone() {
     let fixed = forge_test(&sandbox.root(), &[solc], &[]);
     assert_eq!((fixed.passed.len(), fixed.failed.len()), (2, 0), "{}\n{text}", fixed.output);
 }
+
+#[test]
+fn a_failure_that_is_found_after_an_edit_may_be_on_the_baseline_too() {
+    let mut sandbox = Sandbox::new("//- foundry.toml\n");
+    let [before, after] = ["2", "1"].map(|step| {
+        let source = format!(
+            "pragma solidity ^0.8.20; contract A {{ uint count;
+                function add() external {{ count += {step}; }}
+                function wasBroken() external view {{ assert(count == 0); }}
+                function isBrokenNow() external view {{ assert(count % 2 == 0); }} }}"
+        );
+        sandbox.write("src/A.sol", &source);
+        sandbox.build()
+    });
+    let options = Options { workers: 1, seed: 1, executions: Some(2_000), ..Options::default() };
+    let Running { campaign, events } = Running::start_with(options);
+    campaign.set_paused(true);
+    campaign.rebase(&after, &sandbox.project().config, 1);
+    campaign.compare(before, &after, || ());
+    campaign.set_paused(false);
+    while !matches!(events.recv(), Event::Quiet { .. }) {}
+    let mut verdicts =
+        Vec::from_iter(campaign.findings().iter().map(|it| (it.lines.line, campaign.reverts_on_baseline(it))));
+    verdicts.sort();
+    assert_eq!(verdicts, [(3, Some(true)), (4, Some(false))]);
+}

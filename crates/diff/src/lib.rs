@@ -19,6 +19,7 @@ mod effects;
 mod evidence;
 mod lockstep;
 mod needs;
+mod old_failure;
 mod ordinary;
 mod preparation;
 mod report;

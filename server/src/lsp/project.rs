@@ -340,6 +340,17 @@ impl FuzzedProject {
         if let (Some(campaign), Some((baseline, _))) = (&self.campaign, self.results.behaviour.as_deref()) {
             self.results_mut().behaviour = Some(Arc::new((baseline.clone(), campaign.diff_report())));
         }
+        self.replay_on_baseline();
+    }
+
+    /// Keeps an edit from being blamed for an old failure that was found after it.
+    fn replay_on_baseline(&mut self) {
+        let Some(campaign) = self.campaign.clone() else { return };
+        for finding in self.results.unreplayed_on_baseline() {
+            if let Some(fails_there) = campaign.reverts_on_baseline(&finding) {
+                self.results_mut().replayed_on_baseline(&finding.id, fails_there);
+            }
+        }
     }
 
     /// Pauses or resumes the campaign, depending on `paused`, manual mode and the time budget.

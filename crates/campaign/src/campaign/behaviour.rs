@@ -4,6 +4,7 @@ use super::model::Campaign;
 use crate::pool::{differ::Differ, task::Task};
 use bellwether_diff::{Diff, DiffReport};
 use bellwether_evm::code::Programs;
+use bellwether_finding::Finding;
 use bellwether_fuzzer::session::sessions::is_deployed_subclass;
 use bellwether_rules::RuleSet;
 use bellwether_source::compile::{Build, ContractId};
@@ -81,6 +82,12 @@ impl Campaign {
     /// Ends the comparison.
     pub fn stop_comparing(&self) {
         self.diff.lock().take();
+    }
+
+    /// Whether the calls of a finding revert in the same way on the baseline. `None` if no comparison covers its world.
+    pub fn reverts_on_baseline(&self, finding: &Finding) -> Option<bool> {
+        let (diff, _) = self.diff.lock().clone()?;
+        diff.reverts_on_both(&finding.harness, &finding.sequence)
     }
 
     /// The results of the last comparison so far.

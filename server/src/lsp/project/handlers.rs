@@ -175,6 +175,7 @@ impl FuzzedProject {
                 }
                 // Findings that are shown already are published together, at the end of the rebase.
                 let is_shown = self.results_mut().found(finding);
+                self.replay_on_baseline();
                 self.update_unreplayed();
                 self.confirm_findings(now);
                 return !(is_shown && self.is_rebasing);

@@ -15,6 +15,7 @@ use bellwether_diff::{DiffReport, Edit, EditReport};
 use bellwether_finding::{Finding, Pattern, distinct, patterns};
 use bellwether_fuzzer::{FurthestCall, Remark, Survey};
 use bellwether_mutate::{Mutant, Outcome};
+use bellwether_oracle::oracle::{UserCheck, traits};
 use bellwether_source::{
     compile::{self, Build, ContractId, Source},
     project::{FileRole, Level},
@@ -72,6 +73,8 @@ pub(crate) struct Results {
     is_rebased: bool,
     /// The ids of the findings that the first build did not have.
     introduced: BTreeSet<String>,
+    /// Those of them whose calls were replayed on the baseline, and do not revert there in the same way.
+    absent_on_baseline: BTreeSet<String>,
     /// The mutants that were run since production code last changed, by id.
     pub(crate) mutants: Arc<BTreeMap<String, (Mutant, Outcome)>>,
     /// Contracts that are not fuzzed, by file and name.
@@ -155,6 +158,7 @@ impl Results {
         self.settled = Arc::default();
         self.is_rebased = false;
         self.introduced.clear();
+        self.absent_on_baseline.clear();
         self.findings.clear();
         self.unreplayed = Arc::default();
         self.fuzzed = Arc::default();
@@ -177,6 +181,7 @@ impl Results {
         self.earlier_behaviour = self.behaviour.take().or(self.earlier_behaviour.take());
         self.is_rebased |= !self.measured.survey.contracts.is_empty();
         self.introduced.retain(|id| self.findings.contains_key(id));
+        self.absent_on_baseline.retain(|id| self.introduced.contains(id));
         self.not_fuzzed.clear();
         self.confirmed.clear();
         self.unused_suppressions = Arc::default();
@@ -258,6 +263,24 @@ impl Results {
     /// The findings that have come with a save.
     pub(crate) fn introduced_findings(&self) -> impl Iterator<Item = &Finding> {
         self.findings().map(|finding| &**finding).filter(|finding| self.introduced.contains(&finding.id))
+    }
+
+    /// The failing assertions that have come with a save, and may only have been found late.
+    pub(super) fn unreplayed_on_baseline(&self) -> Vec<Arc<Finding>> {
+        let is_wanted = |finding: &&Arc<Finding>| {
+            let is_assertion = traits(finding.violation.oracle).user_check == Some(UserCheck::Assertion);
+            is_assertion && self.introduced.contains(&finding.id) && !self.absent_on_baseline.contains(&finding.id)
+        };
+        self.findings().filter(is_wanted).cloned().collect()
+    }
+
+    /// A failure that the baseline has too has not come with a save.
+    pub(super) fn replayed_on_baseline(&mut self, id: &str, fails_there: bool) {
+        if fails_there {
+            self.introduced.remove(id);
+        } else {
+            self.absent_on_baseline.insert(id.to_owned());
+        }
     }
 
     /// Sets whether files have changed since the last measurement.
