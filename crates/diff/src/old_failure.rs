@@ -15,12 +15,12 @@ impl Diff {
             return None;
         }
         let (old_executor, old_genesis) = self.builds.baseline.prepare(harness);
-        let ((old, new), _) = reads::with_policy(OnMiss::Drop, || {
-            let old = last_outcome(harness, old_executor, old_genesis, sequence);
-            (old, last_outcome(harness, harness.executor(), harness.world.genesis.clone(), sequence))
+        let (reverts_alike, _) = reads::with_policy(OnMiss::Drop, || {
+            let old = last_outcome(harness, old_executor, old_genesis, sequence)?;
+            let new = last_outcome(harness, harness.executor(), harness.world.genesis.clone(), sequence)?;
+            Some(new.status != Status::Success && old.status == new.status && old.output == new.output)
         });
-        let (old, new) = (old?, new?);
-        Some(new.status != Status::Success && old.status == new.status && old.output == new.output)
+        reverts_alike
     }
 }
 

@@ -188,16 +188,17 @@ impl Observer for Checker<'_> {
         for (id, [_, rule]) in rules.rules.iter().enumerate().filter(|(_, [_, rule])| rule.is_broken_by(call)) {
             let is_new = step.transaction().is_some_and(|last| self.builds.calls_new_function(self.harness, last));
             let is_overridden = is_new && rule.yields_to_privilege() && call.access != Some(Access::Public);
-            if is_overridden || rule.is_about_access() && has_consent(self.builds, self.harness, &step.sequence(), call)
-            {
-                continue;
-            }
             let breach = Breach { rule: id, function };
             let attempts = attempts.entry(breach).or_default();
-            if *attempts < MAX_ATTEMPTS && unconfirmed.iter().all(|(known, _)| *known != breach) {
-                *attempts += 1;
-                unconfirmed.push_back((breach, step.sequence()));
+            if is_overridden || *attempts >= MAX_ATTEMPTS || unconfirmed.iter().any(|(known, _)| *known == breach) {
+                continue;
             }
+            let sequence = step.sequence();
+            if rule.is_about_access() && has_consent(self.builds, self.harness, &sequence, call) {
+                continue;
+            }
+            *attempts += 1;
+            unconfirmed.push_back((breach, sequence));
         }
     }
 }

@@ -374,7 +374,10 @@ impl DiagnosticsContext<'_> {
 fn failing_setup(finding: &Finding) -> Option<&str> {
     let world = &finding.harness.world;
     let is_failing_test = traits(finding.violation.oracle).user_check == Some(UserCheck::Test);
-    world.setup_failure.as_deref().filter(|_| world.reports_setup && is_failing_test)
+    if !world.reports_setup || !is_failing_test {
+        return None;
+    }
+    world.setup_failure.as_deref()
 }
 
 fn severity_of(level: Level) -> DiagnosticSeverity {

@@ -168,7 +168,8 @@ fn each_quick_fix_gives_a_world_once_it_is_filled_in() {
 #[test]
 fn an_edit_that_makes_a_setup_revert_is_an_error_with_its_cause_and_fails_the_tests() {
     let project = Project::files(&[("foundry.toml", ""), ("src/Till.sol", TILL), ("test/Till.t.sol", TILL_TEST)]);
-    let (till, test) = (project.path("src/Till.sol"), project.path("test/Till.t.sol"));
+    let till = project.path("src/Till.sol");
+    let test = project.path("test/Till.t.sol");
     let mut client = Client::open_folder(&project.root(), project.options());
     client.open(&till);
     wait_for_tests(&mut client, 3, 0);

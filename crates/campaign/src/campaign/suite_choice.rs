@@ -1,7 +1,7 @@
 //! Chooses the test contracts in whose worlds a contract is fuzzed.
 
 use bellwether_evm::code::Stage;
-use bellwether_source::compile::ContractId;
+use bellwether_source::compile::{Build, ContractId};
 use bellwether_world::{
     harness::{Harness, HarnessKind},
     world::foundry::is_dedicated_world,
@@ -44,29 +44,35 @@ pub(super) fn best(suites: &[Arc<Harness>], contract: ContractId) -> Vec<Contrac
 /// `VaultFactoryTest` is named after the `VaultFactory` that it deploys, and not after `Vault`.
 fn is_named_after(suite: &Harness, contract: ContractId) -> bool {
     let name_of = |id: ContractId| suite.build.contract(id).name.as_str();
-    let (suite_name, name) = (&suite.compiled().name, name_of(contract));
+    let suite_name = &suite.compiled().name;
+    let name = name_of(contract);
     let mut longer = suite.members_made_by_setup().map(name_of).filter(|other| other.contains(name) && *other != name);
     suite_name.contains(name) && !longer.any(|other| other != suite_name && suite_name.contains(other))
 }
 
-/// The contract of a test file that the suites deploy in place of a production contract, such as `VaultHarness is Vault`. `None`
-/// if one deploys the contract itself. The smallest subclass adds the least.
-pub(super) fn deployed_subclass(suites: &[Arc<Harness>], contract: ContractId) -> Option<ContractId> {
-    let build = &suites.first()?.build;
+/// The contracts of test files that the suites deploy in place of these production contracts, such as `VaultHarness is Vault`. A
+/// contract that a suite deploys itself gets none. The smallest subclass adds the least.
+pub(super) fn deployed_subclasses(
+    build: &Build,
+    suites: &[Arc<Harness>],
+    contracts: &[ContractId],
+) -> BTreeSet<ContractId> {
     let deployed = BTreeSet::from_iter(suites.iter().flat_map(|suite| suite.members_made_by_setup()));
-    if deployed.contains(&contract) {
-        return None;
+    let mut candidates = Vec::from_iter(deployed.iter().copied());
+    candidates.retain(|id| {
+        build.source(build.contract(*id).source).is_test && HarnessKind::of(build, *id) == HarnessKind::Contract
+    });
+
+    let mut subclasses = BTreeSet::new();
+    for contract in contracts.iter().filter(|contract| !deployed.contains(contract)) {
+        let heirs = candidates.iter().copied().filter(|candidate| inherits(build, *candidate, *contract));
+        subclasses.extend(heirs.min_by_key(|id| build.contract(*id).runtime.code.len()));
     }
-    let base = build.contract(contract);
-    let is_subclass = |id: &ContractId| {
-        let other = build.contract(*id);
-        let is_in_test = build.source(other.source).is_test && HarnessKind::of(build, *id) == HarnessKind::Contract;
-        is_in_test
-            && build
-                .semantics()
-                .bases_of(other)
-                .iter()
-                .any(|(source, it)| *source == base.source && it.name == base.name)
-    };
-    deployed.into_iter().filter(is_subclass).min_by_key(|id| build.contract(*id).runtime.code.len())
+    subclasses
+}
+
+fn inherits(build: &Build, heir: ContractId, base: ContractId) -> bool {
+    let base = build.contract(base);
+    let bases = build.semantics().bases_of(build.contract(heir));
+    bases.iter().any(|(source, declared)| *source == base.source && declared.name == base.name)
 }

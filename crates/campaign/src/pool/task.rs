@@ -153,7 +153,8 @@ impl Task {
     /// Whether an editor's verdict on an edit still waits for the runs of its fuzz tests, after the search.
     pub(super) fn has_last_runs_of_edit(&self) -> bool {
         let Work::Fuzz(fuzzer) = &self.work else { return false };
-        let (session, (work, _)) = (fuzzer.session(), fuzzer.work());
+        let session = fuzzer.session();
+        let (work, _) = fuzzer.work();
         self.priority == Priority::FuzzRuns && session.keeps_states && session.has_searched_edit() && work < LAST_RUNS
     }
 

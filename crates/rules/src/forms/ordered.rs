@@ -37,7 +37,7 @@ impl Ordered {
                 let derived = store.cell.term;
                 let has_same_keys = terms.get(source).key.keys.starts_with(&terms.get(derived).key.keys)
                     && write.cell.keys.starts_with(&store.cell.keys);
-                if derived != source && is_number(derived) && has_same_keys {
+                if derived != source && has_same_keys {
                     found.extend([Order::Before, Order::After].map(|order| Self { derived, order, source }));
                 }
             }
@@ -71,15 +71,20 @@ impl Ordered {
     }
 
     pub(crate) fn judge(&self, call: &ObservedCall) -> Verdict {
-        if self.breach(call).is_some() {
-            return Verdict::Broken;
+        let mut verdict = Verdict::Unaffected;
+        for write in call.writes_of(self.source) {
+            match self.judge_write(call, write) {
+                Verdict::Broken => return Verdict::Broken,
+                Verdict::Kept => verdict = Verdict::Kept,
+                Verdict::Unaffected => {}
+            }
         }
-        let is_kept = call.writes_of(self.source).any(|write| self.judge_write(call, write) == Verdict::Kept);
-        if is_kept { Verdict::Kept } else { Verdict::Unaffected }
+        verdict
     }
 
     pub(crate) fn text(&self, terms: &Terms) -> String {
-        let (derived, source) = (terms.entry_text(self.derived), terms.entry_text(self.source));
+        let derived = terms.entry_text(self.derived);
+        let source = terms.entry_text(self.source);
         format!("`{derived}` is updated {} each change of `{source}`", self.order.word())
     }
 }

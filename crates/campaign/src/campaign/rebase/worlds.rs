@@ -37,8 +37,8 @@ impl Rebase<'_> {
         let is_product = |id: &ContractId| is_product(self.build, &products, *id);
         let mut wanted = self.options.contracts_of(self.build);
         wanted.retain(is_product);
-        let subclasses = wanted.iter().filter_map(|id| suite_choice::deployed_subclass(&suites, *id));
-        wanted.extend(BTreeSet::from_iter(subclasses.filter(|id| !is_product(id))));
+        let subclasses = suite_choice::deployed_subclasses(self.build, &suites, &wanted);
+        wanted.extend(subclasses.into_iter().filter(|id| !is_product(id)));
         for id in wanted {
             let seeding = suite_choice::seeding(&suites, id);
             let worlds =
