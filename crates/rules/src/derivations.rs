@@ -5,8 +5,7 @@ use crate::{
     forms::{Order, Ordered},
     terms::Terms,
 };
-use bellwether_oracle::experiment::StateNames;
-use bellwether_source::compile::{Access, Build};
+use bellwether_source::compile::{Access, ContractView};
 use bellwether_syntax::{Syntax, Tree};
 use std::collections::{BTreeSet, HashMap};
 
@@ -22,13 +21,8 @@ struct Accessed<'a> {
 }
 
 impl<'a> Derivations<'a> {
-    pub(crate) fn in_contract(build: &'a Build, names: &StateNames) -> Self {
-        let semantics = build.semantics();
-        let own = names.bases.last().copied();
-        let Some(contract) = build.contracts.iter().find(|it| Some((it.source, it.span)) == own) else {
-            return Self::default();
-        };
-        let view = semantics.view(contract);
+    pub(crate) fn in_contract(view: &ContractView<'a>) -> Self {
+        let semantics = &view.semantics;
         let mut callees = HashMap::new();
         let members = view.members().filter(|member| member.as_function().is_some());
         let functions = view.reachable_with(members, &mut callees);

@@ -138,7 +138,8 @@ impl Log {
         let pairs = self.proposals(|call| ZeroTogether::proposed_by(terms, call));
         learned.extend(self.survivors(pairs, Form::ZeroTogether, ZeroTogether::is_convincing));
 
-        let lowered = Lowered::in_contract(build, &terms.names);
+        let view = build.semantics().view(build.contract(terms.contract));
+        let lowered = Lowered::in_contract(&view);
         let mut growing = self.proposals(|call| NeverFalls::proposed_by(terms, call));
         growing.retain(|rule| !lowered.contradicts(rule, terms));
         learned.extend(self.survivors(growing, Form::NeverFalls, NeverFalls::is_convincing));
@@ -149,7 +150,7 @@ impl Log {
         });
         learned.extend(pairs.into_iter().map(|(rule, calls)| Learned { rule: Rule(Form::Paired(rule)), calls }));
 
-        let derivations = Derivations::in_contract(build, &terms.names);
+        let derivations = Derivations::in_contract(&view);
         let mut orders = self.proposals(|call| Ordered::proposed_by(terms, call));
         orders.retain(|rule| derivations.supports(rule, terms));
         learned.extend(self.survivors(orders, Form::Ordered, |_, _| true));

@@ -8,6 +8,7 @@
 mod call;
 mod cells;
 mod derivations;
+mod differences;
 mod effect;
 mod exceptions;
 mod forms;

@@ -1,8 +1,7 @@
 //! [`Lowered`] lists the variables that a contract's source lowers on purpose. A corpus may lack the call that does so.
 
-use crate::{forms::NeverFalls, terms::Terms};
-use bellwether_oracle::experiment::StateNames;
-use bellwether_source::compile::Build;
+use crate::{differences::Differences, forms::NeverFalls, terms::Terms};
+use bellwether_source::compile::ContractView;
 use bellwether_syntax::{Syntax, Tree};
 use std::collections::BTreeSet;
 
@@ -14,14 +13,19 @@ pub(crate) struct Lowered<'a> {
 }
 
 impl<'a> Lowered<'a> {
-    pub(crate) fn in_contract(build: &'a Build, names: &StateNames) -> Self {
-        let semantics = build.semantics();
+    pub(crate) fn in_contract(view: &ContractView<'a>) -> Self {
+        let functions = view.reachable(view.members().filter(|member| member.as_function().is_some()));
+        let differences = Differences::in_functions(view.clone(), &functions);
+        let operations = functions.iter().flat_map(|function| function.descendants());
+
         let mut lowered = Self::default();
-        for operation in names.bases.iter().flat_map(|base| semantics.at(*base).descendants()) {
-            let list = match () {
-                () if subtracts(operation) => &mut lowered.subtracted_from,
-                () if clears(operation) => &mut lowered.cleared,
-                () => continue,
+        for operation in operations.filter(|operation| !operation.written().is_empty()) {
+            let list = if differences.may_give(operation) {
+                &mut lowered.subtracted_from
+            } else if clears(operation) {
+                &mut lowered.cleared
+            } else {
+                continue;
             };
             for target in operation.written() {
                 list.extend(target.access_path().map(Tree::last_name).find(|name| !name.is_empty()));
@@ -36,17 +40,6 @@ impl<'a> Lowered<'a> {
         term.key.name.ends_with(".length")
             || self.subtracted_from.contains(term.identifier())
             || !rule.may_be_cleared && self.cleared.contains(term.identifier())
-    }
-}
-
-fn subtracts(operation: Tree<'_>) -> bool {
-    match operation.syntax() {
-        Syntax::Unary { operator: "--", .. } | Syntax::Assignment { operator: "-=", .. } => true,
-        Syntax::Assignment { operator: "=", right, .. } => match right.bare().syntax() {
-            Syntax::Call(call) => call.callee.last_name() == "sub",
-            _ => right.bare().operator() == "-",
-        },
-        _ => false,
     }
 }
 

@@ -39,8 +39,9 @@ impl RuleSet {
     /// It is `None` if a variable is gone or has another kind of type, or if the code now subtracts from one that never fell
     /// or no longer computes one from the other.
     pub fn for_version(&self, build: &Build, terms: &Terms) -> Vec<Option<Rule>> {
-        let lowered = Lowered::in_contract(build, &terms.names);
-        let derivations = LazyCell::new(|| Derivations::in_contract(build, &terms.names));
+        let view = build.semantics().view(build.contract(terms.contract));
+        let lowered = LazyCell::new(|| Lowered::in_contract(&view));
+        let derivations = LazyCell::new(|| Derivations::in_contract(&view));
         let carry_over = |rule: &Rule| {
             let mut rule = rule.clone();
             for term in rule.terms_mut() {

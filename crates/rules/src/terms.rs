@@ -68,6 +68,7 @@ pub(crate) enum Origin {
 
 #[derive(Debug)]
 pub struct Terms {
+    pub(crate) contract: ContractId,
     pub(crate) names: StateNames,
     list: Vec<Term>,
     by_name: HashMap<String, TermId>,
@@ -125,7 +126,7 @@ impl Terms {
         list.push(Term::computed("the tokens held".to_owned(), Sort::Asset, Origin::OtherTokens));
 
         let by_name = list.iter().enumerate().map(|(id, term)| (term.key.name.clone(), id)).collect();
-        Self { names, list, by_name }
+        Self { contract, names, list, by_name }
     }
 
     pub(crate) fn add(&mut self, term: Term) -> TermId {
