@@ -1,6 +1,7 @@
 //! The rules that are learned on one build, and checked on an edit of it.
 
 use crate::support::{forge::forge_test, running::Running, sandbox::Sandbox};
+use bellwether_campaign::Campaign;
 use bellwether_diff::{Change, ChangeKind, Version};
 use bellwether_fuzzer::{Event, Options};
 use bellwether_rules::{RuleSet, learn};
@@ -71,7 +72,7 @@ impl Base {
         (sandbox, builds)
     }
 
-    fn breaches(&self, edits: &[(&str, &str)]) -> (Sandbox, Vec<Arc<Change>>) {
+    fn checked(&self, edits: &[(&str, &str)]) -> (Sandbox, Campaign) {
         let (sandbox, [before, after]) = self.edited(edits);
         let options = Options { workers: 1, seed: 1, executions: Some(12_000), ..Options::default() };
         let Running { campaign, events } = Running::start_with(options);
@@ -81,6 +82,11 @@ impl Base {
         campaign.check_rules(&before, "HEAD", self.contract, &self.rules);
         campaign.set_paused(false);
         while !matches!(events.recv(), Event::Quiet { .. }) {}
+        (sandbox, campaign)
+    }
+
+    fn breaches(&self, edits: &[(&str, &str)]) -> (Sandbox, Vec<Arc<Change>>) {
+        let (sandbox, campaign) = self.checked(edits);
         let changes = campaign.diff_report().changes.into_iter();
         (sandbox, changes.filter(|change| change.kind == ChangeKind::BrokenRule).collect())
     }
@@ -214,6 +220,38 @@ fn a_right_handover_and_an_open_gift_break_no_rule() {
 fn the_order_of_unrelated_writes_is_no_rule() {
     let orders = Vec::from_iter(LOCKUPS.texts.iter().filter(|text| text.contains("each change of")));
     assert!(!orders.is_empty() && orders.iter().all(|text| !text.contains("`lockups")), "{orders:#?}");
+}
+
+#[test]
+fn a_value_that_the_source_lowers_may_fall_even_if_no_call_has_lowered_it() {
+    let base = Base::of(
+        "pragma solidity ^0.8.20;
+        library Book { struct Page { uint stored; } function put(Page storage page, uint to) internal { page.stored = to; } }
+        contract A {
+            using Book for Book.Page;
+            uint local; uint returned; uint pointed; Book.Page page; uint rising;
+            function minus(uint a, uint b) internal pure returns (uint) { return a - b; }
+            function raise(uint64 by) external { local += by; returned += by; pointed += by; page.stored += by; }
+            function step(uint64 from, uint64 to) external { uint next = rising + (to - from); rising = next; }
+            function lower(bytes32 secret) external {
+                require(keccak256(abi.encode(secret)) == 0);
+                uint less = local - 1; local = uint128(less);
+                returned = minus(returned, 1);
+                function(uint, uint) pure returns (uint) operation = minus; pointed = operation(pointed, 1);
+                page.put(page.stored - 1);
+            }
+        }",
+    );
+    let rules = Vec::from_iter(base.texts.iter().filter(|text| text.contains("never falls")));
+    assert_eq!(rules, ["the rule that `rising` never falls"]);
+}
+
+#[test]
+fn a_broken_rule_is_not_blamed_on_an_unrelated_declaration() {
+    let top = "struct Note { uint id; } function top() external payable { staked[msg.sender] += msg.value; }";
+    let (_sandbox, campaign) = BASE.checked(&[(NEW, top)]);
+    let blamed = campaign.diff_report().edits.into_iter().filter(|edit| !edit.changes.is_empty());
+    assert_eq!(Vec::from_iter(blamed.map(|edit| edit.edit.name())), ["Staking.top"]);
 }
 
 #[test]

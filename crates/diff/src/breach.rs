@@ -2,7 +2,7 @@
 //! same calls also break the rule on the baseline.
 
 use super::{
-    builds::{BuildPair, Reached},
+    builds::BuildPair,
     change::{BrokenRule, Change, ChangeKind},
     confirm::{Group, new_change},
     edits::EditId,
@@ -37,7 +37,7 @@ pub(super) struct Replayer<'a> {
 
 /// A sequence on the current build whose last call breaks a rule.
 struct Broken {
-    /// The edits that the last call ran, or else the latest call that ran any.
+    /// The edits that the last call ran, or else the latest call that ran any, or else the edited declarations.
     edits: Vec<EditId>,
     call: ObservedCall,
     /// The state after it.
@@ -142,13 +142,15 @@ impl Replayer<'_> {
             reader.watch_stand_ins();
         }
         let mut edits = Vec::new();
+        let mut declarations = Vec::new();
         let mut ends_in_edit = false;
         let replayed = reader.replay(&harness.world.genesis, sequence, |executor, _| {
-            let touched = builds.touched(&executor.observation().blocks, &mut Reached::default());
-            ends_in_edit = !touched.is_empty();
+            let (likely, others) = builds.suspects(&executor.observation().blocks);
+            ends_in_edit = !likely.is_empty();
             if ends_in_edit {
-                edits = touched;
+                edits = likely;
             }
+            declarations = others;
         });
         self.charge(&reader);
         let (mut calls, state) = replayed?;
@@ -160,6 +162,9 @@ impl Replayer<'_> {
         let breaks_any = |call: &ObservedCall| rules.rules.iter().any(|[_, rule]| rule.is_broken_by(call));
         if !ends_in_edit && calls.iter().flatten().any(breaks_any) {
             return None;
+        }
+        if edits.is_empty() {
+            edits = declarations;
         }
         Some(describe(&mut reader, Broken { edits, call: last, state }))
     }

@@ -170,6 +170,15 @@ impl BuildPair {
         entered.into_iter().chain(global).collect()
     }
 
+    /// The edits that a call has [touched](Self::touched), in two parts: the edited functions and the changed values that it has
+    /// used, and then the other edited declarations, which are seldom the cause of anything.
+    pub(super) fn suspects(&self, blocks: &[BlockVisit]) -> (Vec<EditId>, Vec<EditId>) {
+        let mut reached = Reached::default();
+        let edits = self.touched(blocks, &mut reached);
+        let used = BTreeSet::from_iter(reached.uses.iter().map(|(edit, _)| *edit));
+        edits.into_iter().partition(|edit| !self.edits[*edit].function.is_empty() || used.contains(edit))
+    }
+
     pub(super) fn is_edited_function(&self, (source, span): SourceRange) -> bool {
         let mut functions = self.edits.iter().filter(|edit| !edit.function.is_empty());
         functions.any(|edit| edit.place.0 == source && edit.place.1.contains(span))

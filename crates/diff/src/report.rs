@@ -146,6 +146,13 @@ struct Found {
     earlier_breaches: Vec<Arc<Change>>,
 }
 
+impl Found {
+    /// Whether a change breaks a rule that has since been broken on the baseline too.
+    fn is_refuted(&self, change: &Change) -> bool {
+        change.rule.as_ref().is_some_and(|rule| self.rules[&change.harness.contract].is_refuted(rule.id))
+    }
+}
+
 impl Diff {
     pub fn new(
         before: (Arc<Build>, Option<SelectedMutant>),
@@ -233,9 +240,12 @@ impl Diff {
 
     pub(super) fn publish(&self, group: Group, change: Change) {
         let mut found = self.found();
-        if found.changes.get(&group).is_some_and(|known| {
-            is_ordinary(&known.sequence.transactions) && !is_ordinary(&change.sequence.transactions)
-        }) {
+        let is_better = |known: &Arc<Change>| {
+            is_ordinary(&known.sequence.transactions)
+                && !is_ordinary(&change.sequence.transactions)
+                && !found.is_refuted(known)
+        };
+        if found.changes.get(&group).is_some_and(is_better) {
             return;
         }
         found.changes.insert(group, Arc::new(change));
@@ -248,7 +258,8 @@ impl Diff {
     }
 
     pub fn report(&self) -> DiffReport {
-        let Found { changes, tally, rules, .. } = &*self.found();
+        let found = self.found();
+        let Found { changes, tally, .. } = &*found;
         let is_implied = |group: &Group| match (&group.function, group.kind) {
             (None, _) => changes.keys().any(|other| other.edit == group.edit && other.function.is_some()),
             (_, ChangeKind::BrokenRule | ChangeKind::NowSucceeds | ChangeKind::AssetGain) => {
@@ -266,11 +277,9 @@ impl Diff {
         });
         // One function stands for all that an edit makes break the same rule.
         let mut shown = BTreeSet::new();
+        changes.retain(|change| !found.is_refuted(change));
         changes.retain(|change| {
-            change.rule.as_ref().is_none_or(|rule| {
-                !rules[&change.harness.contract].is_refuted(rule.id)
-                    && shown.insert((change.edits[0], rule.text.clone()))
-            })
+            change.rule.as_ref().is_none_or(|rule| shown.insert((change.edits[0], rule.text.clone())))
         });
         let edits = (0..self.builds.edits.len()).map(|id| self.edit_report(id, &changes, tally)).collect();
         let BuildPair { baseline, build, .. } = &self.builds;

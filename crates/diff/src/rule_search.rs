@@ -6,7 +6,7 @@ use super::{
     builds::{BuildPair, Reached},
     change::Change,
     report::Diff,
-    rules::ContractRules,
+    rules::{ContractRules, RuleId},
 };
 use bellwether_evm::evm::Observation;
 use bellwether_finding::Shrinker;
@@ -22,7 +22,7 @@ use bellwether_world::{
     input::{Adaptation, CallId, Sequence},
 };
 use std::{
-    collections::{BTreeMap, BTreeSet, VecDeque},
+    collections::{BTreeMap, VecDeque},
     sync::Arc,
 };
 
@@ -51,8 +51,15 @@ struct Breaches {
     /// Those that a trial has seen, and that wait for their replay.
     unconfirmed: VecDeque<(Breach, Sequence)>,
     attempts: BTreeMap<Breach, u32>,
-    /// The functions that have a change. Each gets one.
-    reported: BTreeSet<Option<CallId>>,
+    /// The rule that each function was reported for.
+    reported: BTreeMap<Option<CallId>, RuleId>,
+}
+
+impl Breaches {
+    /// Each function gets one change, and another only if the baseline turns out to break that rule too.
+    fn has_report(&self, function: Option<CallId>) -> bool {
+        self.reported.get(&function).is_some_and(|rule| !self.rules.is_refuted(*rule))
+    }
 }
 
 /// Checks the calls of one turn.
@@ -72,7 +79,7 @@ impl RuleSearch {
         let mut trial = Trial::new(harness.clone(), rules.terms[1].clone(), seed);
         trial.add(seeds);
         let breaches =
-            Breaches { rules, unconfirmed: VecDeque::new(), attempts: BTreeMap::new(), reported: BTreeSet::new() };
+            Breaches { rules, unconfirmed: VecDeque::new(), attempts: BTreeMap::new(), reported: BTreeMap::new() };
         Some(Self { diff, harness, trial, breaches, shrinking: None, examples: Vec::new(), stale_turns: 0 })
     }
 
@@ -142,7 +149,7 @@ impl RuleSearch {
 
     fn confirm_next(&mut self, replayer: &mut Replayer<'_>) {
         let Some((breach, sequence)) = self.breaches.unconfirmed.front() else { return };
-        let is_open = !self.breaches.reported.contains(&breach.function) && !replayer.rules.is_refuted(breach.rule);
+        let is_open = !self.breaches.has_report(breach.function) && !replayer.rules.is_refuted(breach.rule);
         if is_open && replayer.confirm(*breach, sequence).is_some() {
             self.shrinking = Some((*breach, Shrinker::of(sequence.clone())));
         }
@@ -168,7 +175,7 @@ impl RuleSearch {
             return;
         }
         if let Some((group, change)) = replayer.confirm(*breach, shrinker.best()) {
-            self.breaches.reported.insert(breach.function);
+            self.breaches.reported.insert(breach.function, breach.rule);
             self.diff.publish(group, change);
             self.stale_turns = 0;
         }
@@ -182,9 +189,12 @@ impl Observer for Checker<'_> {
     }
 
     fn observe(&mut self, step: Step<'_>, _: &mut Reader<'_>) {
-        let Breaches { rules, unconfirmed, attempts, reported } = &mut *self.breaches;
+        let Some(call) = &step.observed else { return };
         let function = step.transaction().map(|transaction| transaction.call);
-        let Some(call) = step.observed.as_ref().filter(|_| !reported.contains(&function)) else { return };
+        if self.breaches.has_report(function) {
+            return;
+        }
+        let Breaches { rules, unconfirmed, attempts, .. } = &mut *self.breaches;
         for (id, [_, rule]) in rules.rules.iter().enumerate().filter(|(_, [_, rule])| rule.is_broken_by(call)) {
             let is_new = step.transaction().is_some_and(|last| self.builds.calls_new_function(self.harness, last));
             let is_overridden = is_new && rule.yields_to_privilege() && call.access != Some(Access::Public);
