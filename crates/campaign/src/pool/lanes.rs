@@ -17,6 +17,8 @@ pub(super) enum Lane {
     Edit,
     /// The behaviour diff.
     Diff,
+    /// The search for calls that break learned rules.
+    Rules,
     /// The other unit tests, and the runs that fuzz tests need in order to pass.
     Tests,
     /// Slow shrinking, minor findings, and slow replays of earlier findings.
@@ -48,10 +50,11 @@ pub(super) enum Phase {
 }
 
 impl Lane {
-    pub(super) const ALL: [Self; 9] = [
+    pub(super) const ALL: [Self; 10] = [
         Self::First,
         Self::Edit,
         Self::Diff,
+        Self::Rules,
         Self::Tests,
         Self::Findings,
         Self::OpenFile,
@@ -67,6 +70,7 @@ impl Lane {
             Self::Planning => [90, 600, 40, 30],
             Self::Edit => [90, 72, 72, 25],
             Self::Diff => [3, 15, 60, 70],
+            Self::Rules => [6, 36, 60, 70],
             Self::Tests => [3, 8, 40, 5],
             Self::Findings => [1, 2, 40, 2],
             Self::OpenFile | Self::Changed | Self::Rest => [1, 3, 40, 25],
@@ -207,7 +211,7 @@ mod tests {
         #[test]
         fn shares_do_not_depend_on_the_cost_of_slices(costs in prop::array::uniform5(SLICE / 8..20 * SLICE)) {
             let [edit, diff, tests, findings, rest] = costs.map(Some);
-            let costs = [None, edit, diff, tests, findings, None, None, rest, None];
+            let costs = [None, edit, diff, None, tests, findings, None, None, rest, None];
             let done = simulate(&mut Scheduler::default(), Phase::AfterEdit, costs, 10_000 * SLICE);
             for lane in [Lane::Edit, Lane::Diff, Lane::Tests, Lane::Findings, Lane::Rest] {
                 let percent = done[lane as usize] as f64 / (100 * SLICE) as f64;

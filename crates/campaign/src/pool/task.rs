@@ -128,6 +128,7 @@ impl Task {
         match (&self.work, self.priority) {
             (Work::Shrink(_), _) if self.has_new_finding() => (Lane::First, (Priority::Shrinking, rank)),
             (Work::Shrink(_), _) => (Lane::Findings, unranked),
+            (Work::Diff(differ), _) if differ.checks_rules() => (Lane::Rules, unranked),
             (Work::Diff(_), _) => (Lane::Diff, unranked),
             (_, Priority::UnitTests | Priority::FuzzTests) => (Lane::First, (self.priority, rank)),
             _ if self.has_last_runs_of_edit() => (Lane::First, (Priority::FuzzTests, rank)),

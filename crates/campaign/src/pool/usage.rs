@@ -30,7 +30,7 @@ impl Usage {
         let kinds = [
             ("first", of(&[Lane::First])),
             ("edit", of(&[Lane::Edit])),
-            ("diff", of(&[Lane::Diff])),
+            ("diff", of(&[Lane::Diff, Lane::Rules])),
             ("tests", of(&[Lane::Tests])),
             ("experiments", self.experiments),
             ("other", of(&[Lane::Findings, Lane::OpenFile, Lane::Changed, Lane::Rest])),
