@@ -387,3 +387,30 @@ fn invariants_check_a_function_only_if_they_read_all_that_it_writes() {
     assert!(put.is_held(), "{put:?}");
     assert_eq!(tip.skip().unwrap().reason, "no test runs it, and no annotation reads `tips`");
 }
+
+#[test]
+fn a_token_standard_checks_only_the_functions_that_it_names() {
+    let mut sandbox = Sandbox::single(
+        "pragma solidity ^0.8.20;
+        contract A {
+            uint public totalSupply; mapping(address => uint) public balanceOf;
+            mapping(address => mapping(address => uint)) public allowance;
+            event Transfer(address indexed from, address indexed to, uint value);
+            event Approval(address indexed owner, address indexed spender, uint value);
+            function move(address from, address to, uint n) private { balanceOf[from] -= n; balanceOf[to] += n; emit Transfer(from, to, n); }
+            function approve(address to, uint n) external returns (bool) {
+                allowance[msg.sender][to] = n; emit Approval(msg.sender, to, n); return true; }
+            function transferFrom(address from, address to, uint n) external returns (bool) {
+                allowance[from][msg.sender] -= n; move(from, to, n); return true; }
+            function transfer(address to, uint n) external returns (bool) { move(msg.sender, to, n); return true; }
+            function buy() external payable {
+                totalSupply += msg.value; balanceOf[msg.sender] += msg.value; emit Transfer(address(0), msg.sender, msg.value); }
+        }",
+    );
+    let campaign = crate::support::running::Running::until_plateau(2_000, 1, &mut sandbox).campaign;
+    let contract = campaign.survey().contracts.remove(0);
+    let verdicts = contract.functions.iter().map(|function| contract.function_verdict(function, 0, &campaign.tests()));
+    let [.., transfer, buy] = &Vec::from_iter(verdicts)[..] else { panic!("two functions") };
+    assert!(transfer.is_held(), "{transfer:?}");
+    assert!(matches!(buy, Verdict::NotApplicable), "{buy:?}");
+}

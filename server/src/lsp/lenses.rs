@@ -2,6 +2,7 @@
 //! `requests/code_lens.rs` positions them, and `lens_refresh.rs` requests refreshes.
 
 mod calm;
+mod edits;
 mod lens;
 mod settling;
 mod words;
@@ -14,7 +15,10 @@ use super::{
     },
 };
 use bellwether_finding::Finding;
-use bellwether_fuzzer::{ContractSurvey, FunctionSurvey, verdict::Test};
+use bellwether_fuzzer::{
+    ContractSurvey, FunctionSurvey,
+    verdict::{Test, Verdict},
+};
 use bellwether_source::compile::{Source, Span};
 use calm::Calm;
 pub(super) use calm::PENDING;
@@ -68,7 +72,7 @@ fn scores<'a>(results: &'a Results, path: &'a Path) -> impl Iterator<Item = Lens
 /// The lenses of a file's fuzzed contracts, annotations, functions and tests in one measurement.
 fn verdicts<'a>(results: &'a Results, measured: &'a Measured, path: &'a Path) -> Vec<Lens<'a>> {
     let calm = results.is_calm().then_some(Calm { results, measured });
-    let file = File { path, measured, calm, findings: results.findings().map(|finding| &**finding).collect() };
+    let file = File { path, results, measured, calm, findings: results.findings().map(|finding| &**finding).collect() };
     let is_left_out = |contract: &ContractSurvey| {
         let harness = &contract.harness;
         let name = harness.build.qualified_name(harness.contract);
@@ -98,6 +102,7 @@ fn not_fuzzed<'a>(results: &'a Results, path: &Path) -> impl Iterator<Item = Len
 /// The inputs for the lenses of one file.
 struct File<'a> {
     path: &'a Path,
+    results: &'a Results,
     measured: &'a Measured,
     calm: Option<Calm<'a>>,
     findings: Vec<&'a Finding>,
@@ -126,7 +131,7 @@ impl<'a> File<'a> {
                 || own_tests.iter().any(|test| test.finding() == Some(&finding.id))
         };
         let its = Found::of(self.findings.iter().filter(is_its).copied());
-        let verdict = contract.verdict(its.serious, tests);
+        let verdict = self.unless_rule_is_broken(contract.verdict(its.serious, tests), contract, &contract.functions);
         let is_inconclusive = verdict.skip().is_some();
         let verdict = verdict.unless_searching(contract.is_searching_check());
         let counts: TestCounts = own_tests.iter().map(|test| state(test)).collect();
@@ -145,6 +150,17 @@ impl<'a> File<'a> {
             .assertions_hold
             .then(|| Lens { explanation: words::PROOF.to_owned(), ..lens(words::PROVED.to_owned()) });
         [first].into_iter().chain(never).chain(proof).collect()
+    }
+
+    /// Code whose edit is underlined gets no ✓, whichever of its checks hold.
+    fn unless_rule_is_broken(
+        &self,
+        verdict: Verdict,
+        contract: &ContractSurvey,
+        functions: &[FunctionSurvey],
+    ) -> Verdict {
+        let breaks_rule = functions.iter().any(|function| edits::breaks_rule(self.results, contract, function));
+        if breaks_rule && !verdict.is_violated() { Verdict::Violated(edits::BREAKS_RULE.to_owned()) } else { verdict }
     }
 
     /// The finding id of the first failing test that is blamed on a function.
@@ -179,6 +195,7 @@ impl<'a> File<'a> {
             let (contract, function) =
                 best_covered(span, source, surveys).filter(|_| !source.is_test || here.first.is_some())?;
             let verdict = contract.function_verdict(function, here.serious, &self.measured.tests);
+            let verdict = self.unless_rule_is_broken(verdict, contract, std::slice::from_ref(function));
             let is_inconclusive = verdict.skip().is_some();
             let verdict = verdict.unless_searching(contract.is_searching_assertion(function.definition));
             let title = words::of_function(function, &verdict, here.minor, &contract.evaluations(function.definition));

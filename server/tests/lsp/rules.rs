@@ -44,6 +44,11 @@ fn a_broken_rule_is_a_warning_at_the_edit_and_can_be_kept_as_an_annotation() {
     let hover = client.request("textDocument/hover", place(&file, &range["start"])).to_string();
     assert!(hover.contains("take(") && hover.contains("sum(held) = "), "{hover}");
 
+    poll_until("the lens of the broken rule", || {
+        let lenses = client.request("textDocument/codeLens", json!({ "textDocument": { "uri": uri(&file) } }));
+        lenses.to_string().matches("✗ breaks a rule of the baseline").count() == 2
+    });
+
     let params = json!({ "textDocument": { "uri": uri(&file) }, "range": range, "context": { "diagnostics": [] } });
     let actions = client.request("textDocument/codeAction", params);
     let action = |title: &str| actions.as_array().unwrap().iter().find(|action| action["title"] == title).unwrap();

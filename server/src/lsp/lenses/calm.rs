@@ -1,8 +1,8 @@
 //! The titles of calm lenses. They have no counters, and say [`PENDING`] until a verdict is a failure or is likely to last. So a save
 //! changes a lens twice, unless a bug is found late.
 
+use super::edits;
 use crate::lsp::project::{measured::Measured, results::Results};
-use bellwether_diff::EditReport;
 use bellwether_fuzzer::{ContractSurvey, FunctionSurvey, verdict::Verdict};
 use bellwether_oracle::witness::SkipKind;
 use std::sync::Arc;
@@ -34,34 +34,22 @@ impl Calm<'_> {
         function: &FunctionSurvey,
         verdict: &Verdict,
     ) -> Option<String> {
+        if edits::breaks_rule(self.results, contract, function) {
+            return Some(format!("✗ {}", edits::BREAKS_RULE));
+        }
         if verdict.is_violated() {
             return Some(FAILING.to_owned());
         }
-        let Some(edit) = self.edit_of(contract, function) else {
+        let Some(edit) = edits::of(self.results, contract, function) else {
             let is_disabled = verdict.skip().is_some_and(|skip| skip.kind == SkipKind::Disabled);
             return (self.results.settled().is_unreached(contract, function) && !is_disabled)
                 .then(|| UNREACHED.to_owned());
         };
-        if edit.changes.iter().any(|change| change.fails_check()) && self.results.behaviour.is_some() {
-            return Some("✗ breaks a rule of the baseline".to_owned());
-        }
         if self.is_pending(contract) {
             return Some(PENDING.to_owned());
         }
         let verdict = if contract.has_passed(function) { brief(verdict) } else { UNREACHED.to_owned() };
         Some(if edit.changes.is_empty() { verdict } else { format!("{verdict} · behaviour changed") })
-    }
-
-    fn edit_of(&self, contract: &ContractSurvey, function: &FunctionSurvey) -> Option<&EditReport> {
-        let (source, span) = function.definition;
-        let source = contract.harness.build.source(source);
-        let name = &source.ast.function_at(span)?.name;
-        // The report of the last build stands in until this one has its own.
-        let is_it = |report: &&EditReport| match report.edit.source.text == source.text {
-            true => span.contains(report.edit.head),
-            false => report.edit.function == *name,
-        };
-        self.results.last_edits().iter().filter(|report| report.edit.source.path == source.path).find(is_it)
     }
 
     fn is_pending(&self, contract: &ContractSurvey) -> bool {
