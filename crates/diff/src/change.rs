@@ -166,20 +166,28 @@ impl Change {
         project: &Project,
         existing: Option<&str>,
     ) -> Result<RegressionTest, RegressionError> {
-        let why = if self.is_indirect {
-            "an existing test shows this change; add the assertion there"
+        if let Some(why) = self.why_no_test() {
+            return Err(RegressionError::NotVisible { why });
+        }
+        let assertions = &self.assertions[version as usize];
+        let naming = self.test_name_and_expectation(version);
+        pinning_test((&self.harness, &self.sequence), naming, assertions, project, existing)
+    }
+
+    /// The reason why no test can tell the two versions apart, if there is one.
+    #[doc(hidden)]
+    pub fn why_no_test(&self) -> Option<&'static str> {
+        if self.is_indirect {
+            Some("an existing test shows this change; add the assertion there")
         } else if self.sequence.transactions.is_empty() {
-            "the change is in the deployment"
-        } else if self.assertions[0] == self.assertions[1] && self.rule.is_some() {
-            "a test cannot read the values of this rule"
-        } else if self.assertions[0] == self.assertions[1] {
-            "the last call differs only in variables that have moved"
+            Some("the change is in the deployment")
+        } else if self.assertions[0] != self.assertions[1] {
+            None
+        } else if self.rule.is_some() {
+            Some("a test cannot read the values of this rule")
         } else {
-            let assertions = &self.assertions[version as usize];
-            let naming = self.test_name_and_expectation(version);
-            return pinning_test((&self.harness, &self.sequence), naming, assertions, project, existing);
-        };
-        Err(RegressionError::NotVisible { why })
+            Some("the last call differs only in variables that have moved")
+        }
     }
 
     fn test_name_and_expectation(&self, version: Version) -> (String, String) {

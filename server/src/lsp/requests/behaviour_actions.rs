@@ -36,9 +36,10 @@ fn of_edit(view: &View, shown: &Shown<'_>) -> Vec<CodeActionOrCommand> {
     } else {
         "Write a test for the old behaviour"
     };
+    let has_test = edits && change.why_no_test().is_none();
     let all = [
-        (edits, old_behaviour, PIN_BEHAVIOUR, vec![json!(change.id), json!("before")]),
-        (edits, "Write a test for the new behaviour", PIN_BEHAVIOUR, vec![json!(change.id), json!("after")]),
+        (has_test, old_behaviour, PIN_BEHAVIOUR, vec![json!(change.id), json!("before")]),
+        (has_test, "Write a test for the new behaviour", PIN_BEHAVIOUR, vec![json!(change.id), json!("after")]),
         (true, "Accept the behaviour of all edits", Control::AcceptBehaviour.name(), Vec::new()),
         (edits && change.level == Level::Warning, "Ignore this change…", IGNORE_CHANGE, vec![json!(change.id)]),
     ];
