@@ -8,7 +8,7 @@ use bellwether_fork::fork::with_missing_state;
 use bellwether_fuzzer::verdict::{Checked, Skip};
 use bellwether_oracle::oracle::{self, OracleSet};
 use bellwether_source::{
-    compile::{Build, Compiler, cache_folder},
+    compile::{Build, Compiler, SetupFact, cache_folder},
     project::{Project, read_any_encoding},
 };
 use bellwether_world::{
@@ -145,7 +145,7 @@ impl Replayed {
         let contract = saved.contract(&build).map_err(is_gone)?;
         let suite = saved.suite(&build).map_err(is_gone)?;
         // The finding may be the failure of a test contract's setup.
-        build.record_known_setup(contract);
+        build.record_setup_fact(contract, SetupFact::HasWorked);
         let programs = Arc::new(Programs::of(&build));
         if let Some(recording) = saved.flipped_in() {
             let harness =

@@ -47,10 +47,7 @@ impl Finding {
         let Some(base) = contract_to_fix(&self.harness, &self.witness) else { return vec![own] };
         let build = &self.harness.build;
         let semantics = build.semantics();
-        let is_heir = |id: &ContractId| {
-            let bases = semantics.bases_of(build.contract(*id));
-            bases.iter().any(|(source, declared)| *source == base.source() && declared.name == base.name())
-        };
+        let is_heir = |id: &ContractId| semantics.inherits(build.contract(*id), base.source(), base.name());
         build.contract_ids().filter(is_heir).map(|heir| head_place(build, heir)).chain([own]).collect()
     }
 }

@@ -66,6 +66,7 @@ impl Exceptions {
     pub fn sample(&self, harness: &Harness, state: &Snapshot, call: &Transaction, sequence: impl Fn() -> Sequence) {
         let mut cells = Cells::default();
         let mut reader = Reader::new(harness, &self.terms, &mut cells, harness.executor());
+        reader.records_order = false;
         // The stored terms count from zero, so only their changes are known.
         let before = reader.values_in(state);
         let Some(observed) = reader.execute(state, &before, call).observed else { return };

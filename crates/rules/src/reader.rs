@@ -39,6 +39,8 @@ pub struct Reader<'a> {
     pub(crate) executor: Executor,
     views: Executor,
     balances: Balances,
+    /// Whether calls are observed with what the rules about the order of updates need.
+    pub(crate) records_order: bool,
     /// The work so far, in gas.
     pub gas: u64,
 }
@@ -62,7 +64,17 @@ impl<'a> Reader<'a> {
         views.skip_annotations();
         views.set_call_gas(VIEW_GAS);
         let account = harness.calls.main().address;
-        Self { harness, terms, cells, account, executor, views, balances: Balances::default(), gas: 0 }
+        Self {
+            harness,
+            terms,
+            cells,
+            account,
+            executor,
+            views,
+            balances: Balances::default(),
+            records_order: true,
+            gas: 0,
+        }
     }
 
     /// Transactions so far, without views.
@@ -167,8 +179,10 @@ impl<'a> Reader<'a> {
             }
         }
         observed.writes.sort_by_key(|write| write.cell.term);
-        observed.stores = self.stores();
-        observed.current_clocks = self.current_clocks(before, call.moment);
+        if self.records_order {
+            observed.stores = self.stores();
+            observed.current_clocks = self.current_clocks(before, call.moment);
+        }
 
         let mut values = Values::clone(old_values);
         for write in observed.writes.iter().filter(|write| self.terms.get(write.cell.term).sort() == Sort::Number) {

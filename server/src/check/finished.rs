@@ -10,7 +10,7 @@ use super::{
 use bellwether_campaign::Campaign;
 use bellwether_fuzzer::Event;
 use bellwether_report::{Known, Report, ReportedFinding, check::CheckOutput};
-use bellwether_source::compile::{Build, ContractId};
+use bellwether_source::compile::{Build, ContractId, SetupFact};
 use bellwether_world::harness::HarnessKind;
 use std::{sync::Arc, time::Duration};
 
@@ -98,7 +98,7 @@ impl Finished<'_> {
             };
             let may_be_broken = match HarnessKind::of(build, contract) {
                 HarnessKind::Contract => self.affected.is_touched(contract) && !self.is_as_before(contract),
-                _ => self.is_final_build && !build.has_unsupported_setup(contract),
+                _ => self.is_final_build && !build.has_setup_fact(contract, SetupFact::Unsupported),
             };
             if may_be_broken
                 && result.cannot_run(&subject.name, build, contract)

@@ -63,16 +63,13 @@ pub(super) fn deployed_subclasses(
         build.source(build.contract(*id).source).is_test && HarnessKind::of(build, *id) == HarnessKind::Contract
     });
 
+    let semantics = build.semantics();
     let mut subclasses = BTreeSet::new();
     for contract in contracts.iter().filter(|contract| !deployed.contains(contract)) {
-        let heirs = candidates.iter().copied().filter(|candidate| inherits(build, *candidate, *contract));
+        let base = build.contract(*contract);
+        let heirs =
+            candidates.iter().copied().filter(|id| semantics.inherits(build.contract(*id), base.source, &base.name));
         subclasses.extend(heirs.min_by_key(|id| build.contract(*id).runtime.code.len()));
     }
     subclasses
-}
-
-fn inherits(build: &Build, heir: ContractId, base: ContractId) -> bool {
-    let base = build.contract(base);
-    let bases = build.semantics().bases_of(build.contract(heir));
-    bases.iter().any(|(source, declared)| *source == base.source && declared.name == base.name)
 }

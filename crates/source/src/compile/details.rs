@@ -24,6 +24,18 @@ use std::{
 /// Bounds the memory for artifact names that a fuzz test builds from its input.
 const MAX_USED_ARTIFACTS: usize = 1024;
 
+/// Something that is known about the setup of a test contract.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum SetupFact {
+    /// It fails in a cheatcode, as for a missing endpoint. That does not depend on the build.
+    CheatcodeError,
+    /// It may work under forge, but needs a cheatcode or the state of a fork that is not available here.
+    Unsupported,
+    /// It has worked before, so that a revert in it is a fault of the code. Record this before the world is planned.
+    HasWorked,
+}
+
 /// Build data that is not part of the public struct. New fields go here.
 struct BuildDetails {
     tools: Arc<ToolSettings>,
@@ -35,12 +47,7 @@ struct BuildDetails {
     fallback: CodeGeneration,
     /// The artifacts that cheatcodes asked for, by the contract that was being run.
     used_artifacts: Mutex<BTreeMap<ContractId, BTreeSet<String>>>,
-    /// The test contracts whose setup fails in a cheatcode.
-    cheatcode_errors: Mutex<BTreeSet<ContractId>>,
-    /// Those of them that may work under forge, since the cheatcode or the state of a fork is not available here.
-    unsupported_setups: Mutex<BTreeSet<ContractId>>,
-    /// The test contracts whose setup has worked before, so that a revert in it is a fault of the code.
-    known_setups: Mutex<BTreeSet<ContractId>>,
+    setups: Mutex<BTreeSet<(ContractId, SetupFact)>>,
     provisional: OnceLock<BTreeSet<SourceId>>,
     derived: Derived,
 }
@@ -124,46 +131,23 @@ impl Build {
         }
     }
 
-    /// Records that a test contract's setup fails in a cheatcode, as for a missing endpoint. That does not depend on the build.
     #[doc(hidden)]
-    pub fn record_cheatcode_error(&self, contract: ContractId) {
+    pub fn record_setup_fact(&self, contract: ContractId, fact: SetupFact) {
         if let Some(details) = self.details() {
-            details.cheatcode_errors.lock().insert(contract);
+            details.setups.lock().insert((contract, fact));
         }
     }
 
     #[doc(hidden)]
-    pub fn record_unsupported_setup(&self, contract: ContractId) {
-        if let Some(details) = self.details() {
-            details.unsupported_setups.lock().insert(contract);
-        }
-    }
-
-    /// Whether a test contract's setup fails for a cheatcode or a fork that is not available here.
-    #[doc(hidden)]
-    pub fn has_unsupported_setup(&self, contract: ContractId) -> bool {
-        self.details().is_some_and(|details| details.unsupported_setups.lock().contains(&contract))
-    }
-
-    /// Records that a test contract's setup needs neither a missing fork nor the final build. Call it before the world is planned.
-    #[doc(hidden)]
-    pub fn record_known_setup(&self, contract: ContractId) {
-        if let Some(details) = self.details() {
-            details.known_setups.lock().insert(contract);
-        }
-    }
-
-    #[doc(hidden)]
-    pub fn has_known_setup(&self, contract: ContractId) -> bool {
-        self.details().is_some_and(|details| details.known_setups.lock().contains(&contract))
+    pub fn has_setup_fact(&self, contract: ContractId, fact: SetupFact) -> bool {
+        self.details().is_some_and(|details| details.setups.lock().contains(&(contract, fact)))
     }
 
     /// The provisional files whose final code may deploy a test contract whose setup fails. The reason is not read.
     #[doc(hidden)]
     pub fn awaited_by_setup(&self, contract: ContractId, _why: &str) -> BTreeSet<String> {
-        let fails_in_cheatcode = |details: &BuildDetails| details.cheatcode_errors.lock().contains(&contract);
         let source = self.contract(contract).source;
-        if !self.source(source).is_test || self.details().is_some_and(fails_in_cheatcode) {
+        if !self.source(source).is_test || self.has_setup_fact(contract, SetupFact::CheatcodeError) {
             return BTreeSet::new();
         }
         self.imported_by(source).intersection(self.provisional()).map(|id| self.source(*id).name.clone()).collect()
@@ -219,9 +203,7 @@ impl Build {
                 slow_compilers,
                 fallback,
                 used_artifacts: Mutex::default(),
-                cheatcode_errors: Mutex::default(),
-                unsupported_setups: Mutex::default(),
-                known_setups: Mutex::default(),
+                setups: Mutex::default(),
                 provisional: OnceLock::new(),
                 derived: Derived::default(),
             });

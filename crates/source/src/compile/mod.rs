@@ -81,6 +81,7 @@ pub use build_inputs::BuildInputs;
 pub use cache::{cache_folder, default_cache, folder_of_spelling, hash, project_folder, tagged};
 pub use cache_files::{sweep, write_atomically};
 pub use compiler::Compiler;
+pub use details::SetupFact;
 pub use evict::{StoredFile, folders, surplus};
 pub use fallback::SlowCompiler;
 pub use incremental::{CompilerEvent, IncrementalCompiler};

@@ -135,6 +135,17 @@ impl Harness {
         });
     }
 
+    /// The outcome of a sequence's last step, if it starts from another genesis, such as that of an earlier build.
+    #[doc(hidden)]
+    pub fn last_outcome(&self, executor: &mut Executor, genesis: Snapshot, sequence: &Sequence) -> Option<Outcome> {
+        let mut last = None;
+        let _ = self.act_in_turn(executor, genesis, &actions(sequence), |step| {
+            last = (step.left == 0).then(|| step.outcome.clone());
+            ControlFlow::Continue(())
+        });
+        last
+    }
+
     /// Like [`run`](Self::run), while `each` continues. Skips the prefix that the sequence shares with the last one run
     /// with these checkpoints. Returns whether `each` stopped it.
     pub fn run_while(
@@ -144,8 +155,7 @@ impl Harness {
         checkpoints: &mut Checkpoints,
         mut each: impl FnMut(&ExecutedStep<'_>) -> ControlFlow<()>,
     ) -> ControlFlow<()> {
-        let setup = sequence.setup.steps().iter().map(Action::of);
-        let actions: Vec<Action<'_>> = setup.chain(sequence.transactions.iter().map(Action::Call)).collect();
+        let actions = actions(sequence);
         let (common, before) = checkpoints.resume(&self.world.genesis, &actions);
         checkpoints.truncate(common);
         self.act_in_turn(executor, before, &actions[common..], |step| {
@@ -155,4 +165,10 @@ impl Harness {
         })
         .map_continue(drop)
     }
+}
+
+/// The setup of a sequence, and then its calls.
+fn actions(sequence: &Sequence) -> Vec<Action<'_>> {
+    let setup = sequence.setup.steps().iter().map(Action::of);
+    setup.chain(sequence.transactions.iter().map(Action::Call)).collect()
 }

@@ -37,7 +37,7 @@ use bellwether_fuzzer::{
 };
 use bellwether_search::corpus::exchange::Topic;
 use bellwether_source::{
-    compile::{Build, ContractId},
+    compile::{Build, ContractId, SetupFact},
     project::Config,
 };
 use bellwether_world::harness::{HarnessKind, Key};
@@ -118,7 +118,7 @@ impl Campaign {
             let has_worked = before.world.setup_failure.is_none()
                 && build.awaited_by_setup(contract, "").is_subset(&provisional_before);
             if has_worked || before.world.reports_setup {
-                build.record_known_setup(contract);
+                build.record_setup_fact(contract, SetupFact::HasWorked);
             }
         }
     }

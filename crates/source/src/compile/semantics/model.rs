@@ -104,6 +104,11 @@ impl<'a> Semantics<'a> {
         self.linearization(contract.source, &contract.name)
     }
 
+    /// Whether a contract is the one that a source declares under this name, or inherits it.
+    pub fn inherits(&self, contract: &Contract, source: SourceId, name: &str) -> bool {
+        self.bases_of(contract).iter().any(|(of, base)| *of == source && base.name == name)
+    }
+
     /// The definitions of a contract and of all its bases, the most derived first.
     pub fn with_bases(&self, contract: Tree<'a>) -> Vec<Tree<'a>> {
         let index =

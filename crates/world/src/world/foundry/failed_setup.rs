@@ -10,7 +10,7 @@ use bellwether_evm::{
     code::{BlockId, Programs},
     evm::{CallTarget, Executor, Failure, FailureKind, Status},
 };
-use bellwether_source::compile::{Build, ContractId, NodeKind};
+use bellwether_source::compile::{Build, ContractId, NodeKind, SetupFact};
 use revm::context::result::HaltReason;
 
 /// The plan that ends at the failing step, which `executor` ran last. Returns the error if the code may not be at fault.
@@ -26,14 +26,15 @@ pub(super) fn plan(
         let outcome = &failure.outcome;
         let is_unsupported = outcome.is_void() || executor.observation().lacks_cheatcode();
         if is_unsupported {
-            build.record_unsupported_setup(main);
+            build.record_setup_fact(main, SetupFact::Unsupported);
         }
         let is_of_cheatcode = outcome.is_cheatcode_error() || is_unsupported;
         if is_of_cheatcode {
-            build.record_cheatcode_error(main);
+            build.record_setup_fact(main, SetupFact::CheatcodeError);
         }
         let is_final = build.awaited_by_setup(main, "").is_empty();
-        let is_of_code = build.has_known_setup(main) || is_final && is_revert_of_code(&failure, executor);
+        let is_of_code =
+            build.has_setup_fact(main, SetupFact::HasWorked) || is_final && is_revert_of_code(&failure, executor);
         if plan.calls.rules().properties.is_empty() || is_of_cheatcode || !is_of_code {
             return Err(failure.error);
         }
