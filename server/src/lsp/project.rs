@@ -407,11 +407,15 @@ impl FuzzedProject {
         self.targets.counts()
     }
 
-    /// Whether the fuzzing time after this save is used up.
+    /// Whether the fuzzing time after this save has just been used up. The results are then final.
     pub(super) fn spend(&mut self, now: Instant) -> bool {
         let over = matches!(self.budget, FuzzingTime::Until(end) if now >= end);
         if over {
             self.budget = FuzzingTime::Spent;
+            // A campaign cannot be queried while it is being rebased.
+            if !self.queue.busy() {
+                self.measure(now);
+            }
         }
         over
     }

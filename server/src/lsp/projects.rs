@@ -311,6 +311,7 @@ impl Projects {
             project.order(&self.settings, self.paused, now);
             if project.spend(now) {
                 tracing::info!(project = %project.path().display(), "the time for this save is over");
+                measured = true;
             }
             let paused = self.paused || self.on_battery && project.pauses_on_battery();
             project.set_paused(paused);

@@ -26,6 +26,16 @@ contract Pool {
 }
 ";
 
+/// A call takes milliseconds, and has only a few basic blocks.
+const SLOW: &str = "pragma solidity ^0.8.20;
+contract Pool {
+    bytes32 digest;
+    function mix(uint256 seed) external {
+        assembly { mstore(0x80, add(seed, 1)) sstore(digest.slot, keccak256(0x80, 400000)) }
+    }
+}
+";
+
 fn open(project: &Project) -> Client {
     let mut options = project.options();
     options["calmByDefault"] = json!(true);
@@ -105,15 +115,6 @@ fn a_run_through_a_passing_line_shows_its_values_until_it_is_hidden() {
 
 #[test]
 fn an_edit_has_its_result_after_its_search_however_slow_its_calls_are() {
-    // A call takes milliseconds, and has only a few basic blocks.
-    const SLOW: &str = "pragma solidity ^0.8.20;
-contract Pool {
-    bytes32 digest;
-    function mix(uint256 seed) external {
-        assembly { mstore(0x80, add(seed, 1)) sstore(digest.slot, keccak256(0x80, 400000)) }
-    }
-}
-";
     let project = Project::files(&[("Pool.sol", SLOW), ("bellwether.toml", "")]);
     let mut options = project.options();
     options["calmByDefault"] = json!(true);
@@ -128,4 +129,20 @@ contract Pool {
     let shares = log.lines().rfind(|line| line.contains("timeline shares")).unwrap();
     let milliseconds: u64 = shares.split_once("cpu=").unwrap().1.split_once("ms").unwrap().0.parse().unwrap();
     assert!(milliseconds < 15_000, "{shares}");
+}
+
+#[test]
+fn a_lens_is_not_pending_once_the_time_for_a_save_is_over() {
+    let project = Project::files(&[("Pool.sol", SLOW), ("bellwether.toml", "[budget]\nseconds = 2\n")]);
+    let mut options = project.options();
+    options["calmByDefault"] = json!(true);
+    let mut client = Client::start_with_plateau(100_000_000).initialized(&project.root(), options);
+    let file = project.path("Pool.sol");
+    client.open(&file);
+    client.status("quiet");
+    crate::client::poll::poll_until("a verdict", || match &lenses(&mut client, &file)[..] {
+        [contract, ..] => !contract.contains("pending"),
+        [] => false,
+    });
+    client.shut_down_while_fuzzing();
 }

@@ -150,8 +150,8 @@ impl FuzzedProject {
         self.timeline.builder_idle(now);
         self.mark_current();
         self.confirm_findings(now);
-        if self.quiet {
-            // The campaign may have gone quiet while the builder was busy.
+        if self.quiet || self.budget == FuzzingTime::Spent {
+            // The search may have ended while the builder was busy.
             self.measure(now);
             self.update_remarks();
         }
