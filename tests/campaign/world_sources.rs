@@ -84,7 +84,7 @@ fn a_script_that_needs_a_number_from_the_environment_is_named() {
 
 #[test]
 fn a_subclass_that_a_test_deploys_gives_its_base_a_world() {
-    let files = |check: &str| {
+    let files = |folder: &str, check: &str| {
         format!(
             "//- foundry.toml\n//- src/Safe.sol\npragma solidity ^0.8.20;
             contract Safe {{
@@ -92,12 +92,14 @@ fn a_subclass_that_a_test_deploys_gives_its_base_a_world() {
                 function open(string memory word) external {{ isOpen = keccak256(bytes(word)) == 0x{SECRET}; }}
                 function add() external {{ require(isOpen); level++; assert({check}); }}
             }}
-            //- test/Safe.t.sol
-            import '../src/Safe.sol';
+            //- {folder}/Exposed.sol
+            import 'src/Safe.sol';
             contract Exposed is Safe {{
                 constructor(uint[] memory pins) {{ isOpen = sha256(abi.encode(pins[0])) == sha256(abi.encode(7)); }}
                 function force() external {{ level = 1e9; }}
             }}
+            //- {folder}/Safe.t.sol
+            import './Exposed.sol';
             contract SafeTest {{
                 Exposed safe;
                 function setUp() public {{ uint[] memory pins = new uint[](1); pins[0] = 7; safe = new Exposed(pins); }}
@@ -106,13 +108,15 @@ fn a_subclass_that_a_test_deploys_gives_its_base_a_world() {
         )
     };
     const SECRET: &str = "1111111111111111111111111111111111111111111111111111111111111111";
-    let serious = |check: &str| {
-        let mut sandbox = Sandbox::new(&files(check));
+    let serious = |folder: &str, check: &str| {
+        let mut sandbox = Sandbox::new(&files(folder, check));
         let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 3_000, &["Safe"]);
         Vec::from_iter(ended.findings.iter().filter(|it| it.is_serious()).map(|it| it.lines.line))
     };
-    assert_eq!(serious("level != 3"), [5]);
-    assert_eq!(serious("level < 1e9"), [0; 0], "only the subclass's own function gets there");
+    for folder in ["test", "src/test"] {
+        assert_eq!(serious(folder, "level != 3"), [5], "{folder}");
+        assert_eq!(serious(folder, "level < 1e9"), [0; 0], "only the subclass's own function gets there in {folder}");
+    }
 }
 
 #[test]

@@ -5,7 +5,7 @@ use crate::pool::{differ::Differ, task::Task};
 use bellwether_diff::{Diff, DiffReport};
 use bellwether_evm::code::Programs;
 use bellwether_finding::Finding;
-use bellwether_fuzzer::session::sessions::is_deployed_subclass;
+use bellwether_fuzzer::Session;
 use bellwether_rules::RuleSet;
 use bellwether_source::compile::{Build, ContractId};
 use std::{collections::BTreeSet, sync::Arc};
@@ -52,8 +52,9 @@ impl Campaign {
     pub fn edited_contracts(&self) -> BTreeSet<ContractId> {
         let Some((diff, _)) = self.diff.lock().clone() else { return BTreeSet::new() };
         let sessions = self.sessions().clone();
-        let products =
-            sessions.values().filter(|session| !session.is_support() && !is_deployed_subclass(&session.harness));
+        // The baseline of the comparison has no test files.
+        let is_in_test = |session: &Session| session.harness.build.source(session.harness.compiled().source).is_test;
+        let products = sessions.values().filter(|session| !session.is_support() && !is_in_test(session));
         products.filter_map(|session| diff.edited_contract(&session.harness)).collect()
     }
 

@@ -1,7 +1,11 @@
 //! Chooses the test contracts in whose worlds a contract is fuzzed.
 
 use bellwether_evm::code::Stage;
-use bellwether_source::compile::{Build, ContractId};
+use bellwether_fuzzer::session::sessions::is_test_code;
+use bellwether_source::{
+    compile::{Build, ContractId},
+    project::Products,
+};
 use bellwether_world::{
     harness::{Harness, HarnessKind},
     world::foundry::is_dedicated_world,
@@ -50,17 +54,20 @@ fn is_named_after(suite: &Harness, contract: ContractId) -> bool {
     suite_name.contains(name) && !longer.any(|other| other != suite_name && suite_name.contains(other))
 }
 
-/// The contracts of test files that the suites deploy in place of these production contracts, such as `VaultHarness is Vault`. A
+/// The test code that the suites deploy in place of these production contracts, such as `VaultHarness is Vault`. A
 /// contract that a suite deploys itself gets none. The smallest subclass adds the least.
 pub(super) fn deployed_subclasses(
     build: &Build,
+    products: &Products,
     suites: &[Arc<Harness>],
     contracts: &[ContractId],
 ) -> BTreeSet<ContractId> {
     let deployed = BTreeSet::from_iter(suites.iter().flat_map(|suite| suite.members_made_by_setup()));
     let mut candidates = Vec::from_iter(deployed.iter().copied());
     candidates.retain(|id| {
-        build.source(build.contract(*id).source).is_test && HarnessKind::of(build, *id) == HarnessKind::Contract
+        let contract = build.contract(*id);
+        is_test_code(build, products, contract.source, &contract.name)
+            && HarnessKind::of(build, *id) == HarnessKind::Contract
     });
 
     let semantics = build.semantics();

@@ -94,7 +94,7 @@ impl Session {
         let (file, name) = build.qualified_name(self.harness.contract);
         if finding.level < Level::Information
             && let Some(support) = products.support(file, name)
-            && test_heir::needs_mock(&finding)
+            && test_heir::needs_mock(&finding, products)
         {
             return finding.shown_by_support(support);
         }

@@ -7,7 +7,7 @@ use bellwether_oracle::{
     witness::Skip,
 };
 use bellwether_source::{
-    compile::{Build, ContractId},
+    compile::{Build, ContractId, SourceId},
     project::{Config, Products},
 };
 use bellwether_world::harness::{Harness, HarnessKind, Key};
@@ -25,14 +25,21 @@ pub fn is_product(build: &Build, products: &Products, id: ContractId) -> bool {
     HarnessKind::of(build, id) == HarnessKind::Contract && products.support(file, name).is_none()
 }
 
-/// Whether a test's `setUp()` deploys this contract of a test file in place of the production contract that it inherits.
-pub fn is_deployed_subclass(harness: &Harness) -> bool {
-    harness.suite().is_some() && harness.build.source(harness.compiled().source).is_test
+/// Whether a contract is written for the tests. It may stand in a test file, or among the sources, as in `src/test`.
+pub fn is_test_code(build: &Build, products: &Products, source: SourceId, name: &str) -> bool {
+    let source = build.source(source);
+    source.is_test || !source.foreign && products.support(&source.name, name).is_some()
 }
 
-/// Whether a contract of a test file is fuzzed for the sake of the production code that it inherits.
-pub(super) fn stands_in_for_base(harness: &Harness) -> bool {
-    harness.build.is_test_heir(harness.contract) || is_deployed_subclass(harness)
+/// Whether a test's `setUp()` deploys this test code in place of the production contract that it inherits.
+fn is_deployed_subclass(harness: &Harness, products: &Products) -> bool {
+    let contract = harness.compiled();
+    harness.suite().is_some() && is_test_code(&harness.build, products, contract.source, &contract.name)
+}
+
+/// Whether test code is fuzzed for the sake of the production code that it inherits.
+pub(super) fn stands_in_for_base(harness: &Harness, products: &Products) -> bool {
+    harness.build.is_test_heir(harness.contract) || is_deployed_subclass(harness, products)
 }
 
 impl Session {
@@ -89,19 +96,20 @@ pub fn rank_support(sessions: &Sessions, config: &Config) {
         let harness = &session.harness;
         harness.kind() == HarnessKind::Contract
             && products.support(&key.file, &key.name).is_some()
-            && !stands_in_for_base(harness)
+            && !stands_in_for_base(harness, &products)
     };
     let has_product = sessions.iter().any(|(key, session)| session.has_anything_to_run() && !is_support(key, session));
     let of_kind = |kind| sessions.iter().filter(move |(_, session)| session.harness.kind() == kind);
-    let products = of_kind(HarnessKind::Contract).filter(|(key, it)| it.has_anything_to_run() && !is_support(key, it));
+    let production =
+        of_kind(HarnessKind::Contract).filter(|(key, it)| it.has_anything_to_run() && !is_support(key, it));
     let mut bases = BTreeSet::new();
-    for (_, product) in products.clone().filter(|(_, product)| !is_deployed_subclass(&product.harness)) {
+    for (_, product) in production.clone().filter(|(_, product)| !is_deployed_subclass(&product.harness, &products)) {
         let build = &product.harness.build;
         for (source, base) in build.semantics().bases_of(product.harness.compiled()).into_iter().skip(1) {
             bases.insert((build.source(source).name.as_str(), base.name.as_str()));
         }
     }
-    let ratio = of_kind(HarnessKind::Test).count().checked_div(products.count()).unwrap_or(1).max(1);
+    let ratio = of_kind(HarnessKind::Test).count().checked_div(production.count()).unwrap_or(1).max(1);
     of_kind(HarnessKind::Test).for_each(|(_, test)| test.tests_per_product.store(ratio as u64, Ordering::Relaxed));
     for (key, session) in sessions {
         let name = session.harness.build.qualified_name(session.harness.contract);

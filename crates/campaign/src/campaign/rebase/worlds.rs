@@ -37,7 +37,7 @@ impl Rebase<'_> {
         let is_product = |id: &ContractId| is_product(self.build, &products, *id);
         let mut wanted = self.options.contracts_of(self.build);
         wanted.retain(is_product);
-        let subclasses = suite_choice::deployed_subclasses(self.build, &suites, &wanted);
+        let subclasses = suite_choice::deployed_subclasses(self.build, &products, &suites, &wanted);
         wanted.extend(subclasses.into_iter().filter(|id| !is_product(id)));
         for id in wanted {
             let seeding = suite_choice::seeding(&suites, id);

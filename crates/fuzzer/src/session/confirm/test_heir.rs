@@ -1,22 +1,25 @@
 //! A contract that is fuzzed through a test's mock is not blamed for what the mock adds.
 
-use crate::session::sessions::stands_in_for_base;
+use crate::session::sessions::{is_test_code, stands_in_for_base};
 use bellwether_finding::Finding;
-use bellwether_source::compile::{SourceId, SourceRange};
+use bellwether_source::{
+    compile::{SourceId, SourceRange},
+    project::Products,
+};
 use bellwether_world::harness::HarnessKind;
 use std::collections::BTreeSet;
 
 /// Whether the finding's contract stands in for its base, and the finding may depend on the mock: it lies there, calls
 /// one of the mock's functions, or ends with a call that runs one, such as an empty hook.
-pub(super) fn needs_mock(finding: &Finding) -> bool {
+pub(super) fn needs_mock(finding: &Finding, products: &Products) -> bool {
     let (harness, build) = (&finding.harness, &finding.harness.build);
-    if !stands_in_for_base(harness) || harness.kind() != HarnessKind::Contract {
+    if !stands_in_for_base(harness, products) || harness.kind() != HarnessKind::Contract {
         return false;
     }
     let view = build.semantics().view(harness.compiled());
-    let in_tests =
-        view.members().filter(|member| member.as_function().is_some() && build.source(member.source()).is_test);
-    let added = Vec::from_iter(in_tests.filter_map(|function| function.range()));
+    let mocks = view.bases.iter().filter(|base| is_test_code(build, products, base.source(), base.name()));
+    let functions = mocks.flat_map(|mock| mock.definitions()).filter(|member| member.as_function().is_some());
+    let added = Vec::from_iter(functions.filter_map(|function| function.range()));
     let is_added = |(source, span): SourceRange| added.iter().any(|(of, whole)| *of == source && whole.contains(span));
     // The optimizer leaves no code of an empty hook, so its call counts.
     let calls_added = |function: SourceRange| {
