@@ -313,6 +313,18 @@ fn a_requirement_that_the_sender_can_meet_is_no_finding() {
 }
 
 #[test]
+fn an_argument_that_only_the_state_restricts_is_no_invalid_constant() {
+    check(
+        "contract Bank { uint256 public paid;
+            function redeem(uint256 amount, uint256 least) external { require(amount > 0); paid = amount ^ least; } }
+         contract Agent { Bank bank = new Bank(); mapping(address => uint256) public held;
+            function redeem(uint256 amount, uint256 least) external { require(amount <= held[msg.sender]); bank.redeem(amount, least / 2); }
+            function earn(bytes32 secret) external { require(keccak256(abi.encode(secret)) == 0); held[msg.sender]++; } }",
+        expect![[""]],
+    );
+}
+
+#[test]
 fn a_minimum_length_is_no_finding() {
     check(
         "contract Creator { address immutable entry = msg.sender;

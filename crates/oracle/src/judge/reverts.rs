@@ -87,6 +87,9 @@ fn reverts_for_all_others(
     others.extend(others_together(lab, transaction));
     others.retain(|other| other != transaction);
     let mut inputs = Vec::new();
+    // The words of the transaction with no other value of which the callee was reached.
+    let calldata = transaction.calldata(&lab.harness.calls);
+    let mut fixed_words = Vec::from_iter((0..calldata.len().saturating_sub(SELECTOR) / WORD).map(place_of));
     for other in &others {
         let is_shown = lab.run(before, other).iter().any(|(_, shown)| shown == violation);
         let nodes = lab.runner.executor.observation().calls.nodes();
@@ -95,9 +98,14 @@ fn reverts_for_all_others(
                 return false;
             }
             inputs.push(nodes[at].input.clone());
+            let varied = other.calldata(&lab.harness.calls);
+            fixed_words.retain(|place| varied.get(place.clone()) == calldata.get(place.clone()));
         }
     }
-    let may_differ = |word: usize| inputs.iter().any(|input| reverted.differs(input, word));
+    // Such a word may be passed on, and other values may get through in another state.
+    let is_passed_on =
+        |word: usize| fixed_words.iter().any(|place| calldata[place.clone()] == reverted.input[place_of(word)]);
+    let may_differ = |word: usize| is_passed_on(word) || inputs.iter().any(|input| reverted.differs(input, word));
     let differing: Vec<usize> = (0..reverted.words()).filter(|word| inputs.is_empty() || may_differ(*word)).collect();
     match (inputs.is_empty(), differing.is_empty()) {
         (false, false) => !accepts_others(lab, before, reverted, &differing),
