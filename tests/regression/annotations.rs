@@ -3,7 +3,7 @@
 use crate::workplace::{FOUNDRY, SOLC, Workplace, write};
 
 /// Each contract with its bug and the fix.
-const CASES: [(&str, &str, &str); 18] = [
+const CASES: [(&str, &str, &str); 19] = [
     (
         "/// #invariant sum(staked) == sum(stakes.amount);
         contract A { struct Stake { uint64 since; uint128 amount; }
@@ -140,6 +140,16 @@ const CASES: [(&str, &str, &str); 18] = [
             function buy() external { sold = 7; } }",
         "sold = 7",
         "require(open == 0); sold = 7",
+    ),
+    (
+        "contract A { uint256 fee = 3; uint256 minted;
+            function mint(uint8 n) external {
+                uint256 gross = n + fee; uint256 net = gross - 2;
+                /// #assert net + fee == gross;
+                minted = net;
+            } }",
+        "gross - 2",
+        "gross - fee",
     ),
 ];
 

@@ -12,7 +12,8 @@ const MAX_SLOTS: usize = 8;
 
 /// What a test compares after the last call.
 pub(super) struct Effects {
-    /// The slots that the broken annotation reads, or else those that the call changes. With a callback, also all that it writes.
+    /// The slots that the broken annotation reads. If the call changes none of them, also those that it does change. With a
+    /// callback, also all that it writes.
     pub(super) slots: Vec<SlotAccess>,
     /// Whether the return data counts, because the annotation reads no slot.
     pub(super) has_output: bool,
@@ -28,12 +29,14 @@ impl Effects {
         let has_output = slots.is_empty() && is_succeeding_call && !replay.outcome.output.is_empty();
         // A fix may reject only the callback, whose revert the attacker hides.
         let has_callback = replay.transaction.as_ref().is_some_and(|call| call.callback.is_some());
-        if slots.is_empty() || has_callback {
+        // A fix may write these slots, or they may be settings that it leaves alone.
+        let idle_reads = if slots.iter().any(is_changed) { BTreeSet::new() } else { slots.clone() };
+        if idle_reads == slots || has_callback {
             let writes = replay.writes.iter().map(|write| SlotAccess { address: write.address, slot: write.slot });
             slots.extend(writes.filter(|write| !is_actor(write.address) && (has_callback || is_changed(write))));
         }
         let mut slots = Vec::from_iter(slots);
-        slots.sort_by_key(|slot| !is_changed(slot));
+        slots.sort_by_key(|slot| (!idle_reads.contains(slot), !is_changed(slot)));
         slots.truncate(MAX_SLOTS);
         Self { slots, has_output }
     }
