@@ -5,7 +5,7 @@ use crate::pool::{differ::Differ, task::Task};
 use bellwether_diff::{Diff, DiffReport};
 use bellwether_evm::code::Programs;
 use bellwether_finding::Finding;
-use bellwether_fuzzer::Session;
+use bellwether_fuzzer::session::sessions::is_deployed_subclass;
 use bellwether_rules::RuleSet;
 use bellwether_source::compile::{Build, ContractId};
 use std::{collections::BTreeSet, sync::Arc};
@@ -52,10 +52,16 @@ impl Campaign {
     pub fn edited_contracts(&self) -> BTreeSet<ContractId> {
         let Some((diff, _)) = self.diff.lock().clone() else { return BTreeSet::new() };
         let sessions = self.sessions().clone();
-        // The baseline of the comparison has no test files.
-        let is_in_test = |session: &Session| session.harness.build.source(session.harness.compiled().source).is_test;
-        let products = sessions.values().filter(|session| !session.is_support() && !is_in_test(session));
-        products.filter_map(|session| diff.edited_contract(&session.harness)).collect()
+        let mut edited = BTreeSet::new();
+        for session in sessions.values().filter(|session| !session.is_support()) {
+            let harness = &session.harness;
+            let Some(contract) = diff.edited_contract(harness) else { continue };
+            // The baseline of the comparison has no test to deploy such a subclass.
+            if !is_deployed_subclass(harness, &harness.build.products(&session.config())) {
+                edited.insert(contract);
+            }
+        }
+        edited
     }
 
     /// Checks the edits against the rules that a `contract` of the `baseline` has kept. Messages call the baseline `name`. Does

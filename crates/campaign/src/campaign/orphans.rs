@@ -4,13 +4,16 @@
 use bellwether_finding::{NOT_REPLAYED, RESTORE_WORLD};
 use bellwether_fuzzer::{
     Session,
-    session::{findings::Earlier, sessions::Sessions},
+    session::{
+        findings::Earlier,
+        sessions::{Sessions, is_test_code},
+    },
 };
 use bellwether_oracle::witness::Skip;
 use bellwether_search::corpus::store::{CorpusStore, NewerFinding};
 use bellwether_source::{
     compile::{Build, ContractId},
-    project::Config,
+    project::{Config, Products},
 };
 use bellwether_world::harness::Key;
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
@@ -73,6 +76,7 @@ impl Orphans {
     pub(super) fn settle(
         &mut self,
         build: &Build,
+        products: &Products,
         sessions: &Sessions,
         selected: &[ContractId],
         worldless: &BTreeMap<ContractId, String>,
@@ -90,7 +94,9 @@ impl Orphans {
             }
             // A test's subclass is fuzzed in that test's world without being selected.
             let is_wanted = |id: &ContractId, key: &Key| {
-                selected.contains(id) || key.suite.is_some() && build.source(build.contract(*id).source).is_test
+                let contract = build.contract(*id);
+                selected.contains(id)
+                    || key.suite.is_some() && is_test_code(build, products, contract.source, &contract.name)
             };
             let contract = saved.contract(build).ok().filter(|id| key.as_ref().is_some_and(|key| is_wanted(id, key)));
             *skip = saved.not_compiled(build).or_else(|| {

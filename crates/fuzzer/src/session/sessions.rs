@@ -32,7 +32,7 @@ pub fn is_test_code(build: &Build, products: &Products, source: SourceId, name: 
 }
 
 /// Whether a test's `setUp()` deploys this test code in place of the production contract that it inherits.
-fn is_deployed_subclass(harness: &Harness, products: &Products) -> bool {
+pub fn is_deployed_subclass(harness: &Harness, products: &Products) -> bool {
     let contract = harness.compiled();
     harness.suite().is_some() && is_test_code(&harness.build, products, contract.source, &contract.name)
 }

@@ -169,6 +169,17 @@ fn a_finding_outlasts_edits_of_its_set_up() {
 }
 
 #[test]
+fn a_finding_in_a_subclass_among_the_sources_outlasts_a_failing_set_up() {
+    let subclass = "pragma solidity ^0.8.20; import '../Gate.sol';
+        contract Exposed is Gate { constructor(Key key_) Gate(key_) {} }";
+    let test = GATE_TEST.replace("../src/Gate.sol", "./Exposed.sol").replace("new Gate", "new Exposed");
+    let files = [("src/Gate.sol", GATE), ("src/test/Exposed.sol", subclass), ("src/test/Gate.t.sol", &test)];
+    let stored = Stored::of(&files);
+    stored.write("src/test/Gate.t.sol", &test.replace("gate = ", "require(block.chainid == 0); gate = "));
+    stored.assert_restart(true, KEPT);
+}
+
+#[test]
 fn the_editor_keeps_a_finding_while_its_contract_cannot_be_deployed() {
     let project = Project::files(&[("foundry.toml", ""), ("src/Meter.sol", METER)]);
     let file = project.path("src/Meter.sol");

@@ -248,7 +248,8 @@ impl Rebase<'_> {
     fn settle_orphans(&mut self, sessions: &Sessions) {
         let selected = self.options.contracts_of(self.build);
         let missing_proxy = |key: &Key| self.campaign.baseline.lock().missing.skip(key);
-        let gone = self.orphans.settle(self.build, sessions, &selected, &self.worldless, missing_proxy);
+        let products = self.build.products(self.config);
+        let gone = self.orphans.settle(self.build, &products, sessions, &selected, &self.worldless, missing_proxy);
         *self.campaign.orphans() = std::mem::take(&mut self.orphans);
         self.report_fixed(gone);
     }

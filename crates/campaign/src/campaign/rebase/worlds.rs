@@ -34,11 +34,11 @@ impl Rebase<'_> {
         suites.retain(is_written);
         suites.extend(self.suites_beside(&suites).into_iter().filter(is_written));
         let products = self.build.products(self.config);
-        let is_product = |id: &ContractId| is_product(self.build, &products, *id);
         let mut wanted = self.options.contracts_of(self.build);
-        wanted.retain(is_product);
-        let subclasses = suite_choice::deployed_subclasses(self.build, &products, &suites, &wanted);
-        wanted.extend(subclasses.into_iter().filter(|id| !is_product(id)));
+        wanted.retain(|id| is_product(self.build, &products, *id));
+        let mut subclasses = suite_choice::deployed_subclasses(self.build, &products, &suites, &wanted);
+        subclasses.retain(|id| !wanted.contains(id));
+        wanted.extend(subclasses);
         for id in wanted {
             let seeding = suite_choice::seeding(&suites, id);
             let worlds =
