@@ -2,6 +2,7 @@
 //! (`build_queue.rs`) and drops results of older generations. How results are shown is decided elsewhere.
 
 mod accepted;
+mod baseline_replays;
 pub(super) mod build;
 mod build_queue;
 pub(super) mod builder;
@@ -22,6 +23,7 @@ mod typing;
 
 use super::client::{settings::ClientSettings, status::Counts};
 use super::documents::Documents;
+use baseline_replays::BaselineReplays;
 use bellwether_campaign::{Campaign, Focus};
 use bellwether_source::{
     compile::Unsaved,
@@ -65,6 +67,7 @@ pub(super) struct FuzzedProject {
     builder: Builder,
     queue: BuildQueue,
     mutation: MutationQueue,
+    baseline_replays: BaselineReplays,
     timeline: Timeline,
     /// Descriptions of the foreground and background compilations.
     compiling: Option<String>,
@@ -148,6 +151,7 @@ impl FuzzedProject {
             builder,
             queue: BuildQueue::default(),
             mutation: MutationQueue::default(),
+            baseline_replays: BaselineReplays::default(),
             compiling: None,
             in_background: None,
             to_confirm: BTreeSet::new(),
@@ -343,13 +347,10 @@ impl FuzzedProject {
         self.replay_on_baseline();
     }
 
-    /// Keeps an edit from being blamed for an old failure that was found after it.
     fn replay_on_baseline(&mut self) {
-        let Some(campaign) = self.campaign.clone() else { return };
-        for finding in self.results.unreplayed_on_baseline() {
-            if let Some(fails_there) = campaign.reverts_on_baseline(&finding) {
-                self.results_mut().replayed_on_baseline(&finding.id, fails_there);
-            }
+        if let (Some(campaign), Some(_)) = (&self.campaign, &self.results.behaviour) {
+            let findings = self.results.unreplayed_on_baseline();
+            self.baseline_replays.start(campaign, findings, self.generation, self.builder.events.clone());
         }
     }
 

@@ -84,3 +84,64 @@ fn the_rules_of_an_edited_contract_are_learned_while_the_user_keeps_saving() {
     client.diagnostics_with(&file, "the broken rule", |shown| shown.iter().any(|it| it["message"] == MESSAGE));
     client.shut_down_while_fuzzing();
 }
+
+#[test]
+fn no_test_is_offered_for_a_rule_about_the_order_of_updates() {
+    let source = "pragma solidity ^0.8.20;
+contract Pool {
+    uint index;
+    mapping(address => uint) points;
+    mapping(address => uint) debt;
+    function rebook() internal { debt[msg.sender] = points[msg.sender] * index; }
+    function put(uint64 amount) external { points[msg.sender] += amount; rebook(); }
+    function take(uint64 amount) external { points[msg.sender] -= amount; rebook(); }
+}";
+    let project = Project::files(&[("Pool.sol", source), ("bellwether.toml", "")]);
+    ["init", "add .", "commit -m first"].into_iter().for_each(|words| git(&project, words));
+    let reordered = "rebook(); points[msg.sender] -= amount;";
+    project.write("Pool.sol", &source.replace("points[msg.sender] -= amount; rebook();", reordered));
+    let mut options = project.options();
+    options["diff.enabled"] = json!(true);
+    let (mut client, file) = (Client::open_folder(&project.root(), options), project.path("Pool.sol"));
+    client.open(&file);
+
+    let is_warning = |diagnostic: &Value| diagnostic["message"].to_string().contains("after each change of");
+    let shown = client.diagnostics_with(&file, "the broken rule", |shown| shown.iter().any(is_warning));
+    let range = &shown.iter().find(|diagnostic| is_warning(diagnostic)).unwrap()["range"];
+    let params = json!({ "textDocument": { "uri": uri(&file) }, "range": range, "context": { "diagnostics": [] } });
+    let actions = client.request("textDocument/codeAction", params).to_string();
+    assert!(actions.contains("Ignore this change") && !actions.contains("Write a test"), "{actions}");
+    client.shut_down_while_fuzzing();
+}
+
+#[test]
+fn an_edit_is_not_blamed_for_an_old_failure_that_is_found_after_it() {
+    let source = "pragma solidity ^0.8.20;
+contract Counts {
+    uint left; uint right;
+    function raiseLeft() external { left += 2; }
+    function raiseRight() external { right += 2; }
+    function wasBroken() external view { assert(left == 0); }
+    function isBrokenNow() external view { assert(right % 2 == 0); }
+}";
+    let project = Project::files(&[("Counts.sol", source), ("bellwether.toml", "")]);
+    let mut options = project.options();
+    options["diff.enabled"] = json!(true);
+    options["run"] = json!("manual");
+    options["calmByDefault"] = json!(true);
+    let (mut client, file) = (Client::open_folder(&project.root(), options), project.path("Counts.sol"));
+    client.open(&file);
+    client.status("paused");
+    let edited = source.replace("+= 2", "+= 1");
+    client.change(&file, json!([{ "text": edited }]));
+    client.save(&file, &edited);
+    client.next_build();
+    client.request("workspace/executeCommand", json!({ "command": "bellwether.resume" }));
+
+    client.diagnostics_with(&file, "two errors, and a mark on `raiseRight` alone", |shown| {
+        let marks = shown.iter().filter(|it| it["message"].to_string().contains("since this edit"));
+        let lines = Vec::from_iter(marks.map(|mark| &mark["range"]["start"]["line"]));
+        shown.iter().filter(|it| it["severity"] == 1).count() == 2 && lines == [4]
+    });
+    client.shut_down_while_fuzzing();
+}

@@ -1,6 +1,6 @@
 //! A [`ProjectEvent`] comes from a project's builder thread or fuzzing threads.
 
-use super::{build::Built, measured::Measured, mutation::Mutated};
+use super::{baseline_replays::BaselineReplay, build::Built, measured::Measured, mutation::Mutated};
 use bellwether_finding::Finding;
 use bellwether_fuzzer as fuzz;
 use bellwether_source::compile::CompilerEvent;
@@ -27,6 +27,8 @@ pub(crate) enum ProjectEvent {
     Accepted(bool),
     /// The comparison found or shrank a change.
     BehaviourChanged,
+    /// The calls of new findings were run on the baseline.
+    ReplayedOnBaseline { generation: u64, replays: Vec<BaselineReplay> },
     /// A request for mutation testing has ended.
     Mutated(Box<Mutated>),
     /// Files have changed on disk, and the client does not watch them.

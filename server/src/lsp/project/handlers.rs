@@ -55,6 +55,17 @@ impl FuzzedProject {
                 return false;
             }
             ProjectEvent::BehaviourChanged => self.update_behaviour(),
+            ProjectEvent::ReplayedOnBaseline { generation, replays } => {
+                if generation == self.generation {
+                    for replay in &replays {
+                        self.results_mut().replayed_on_baseline(&replay.finding, replay.fails_on_baseline);
+                    }
+                }
+                if self.baseline_replays.finish() {
+                    self.replay_on_baseline();
+                }
+                return replays.iter().any(|replay| replay.fails_on_baseline);
+            }
             ProjectEvent::Mutated(mutated) if mutated.is_current() => {
                 self.mutation.finish();
                 let mutants =
