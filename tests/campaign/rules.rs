@@ -247,6 +247,21 @@ fn a_value_that_the_source_lowers_may_fall_even_if_no_call_has_lowered_it() {
 }
 
 #[test]
+fn a_flag_that_only_shares_a_slot_with_the_checked_one_is_no_lock() {
+    let base = Base::of(
+        "pragma solidity ^0.8.20;
+        contract Tap {
+            bool isOpen; bool isLabelled; uint poured;
+            function set(bool to) external { isOpen = to; isLabelled = to; }
+            modifier whenOpen() { require(isOpen); _; }
+            function pour(uint64 amount) external whenOpen { poured += amount; }
+        }",
+    );
+    let locks = Vec::from_iter(base.texts.iter().filter(|text| text.contains(" while ")));
+    assert!(!locks.is_empty() && locks.iter().all(|text| text.contains("`isOpen`")), "{locks:#?}");
+}
+
+#[test]
 fn a_broken_rule_is_not_blamed_on_an_unrelated_declaration() {
     let top = "struct Note { uint id; } function top() external payable { staked[msg.sender] += msg.value; }";
     let (_sandbox, campaign) = BASE.checked(&[(NEW, top)]);
@@ -290,6 +305,23 @@ fn a_rule_that_the_same_calls_break_on_the_base_is_not_reported() {
 }
 
 #[test]
+fn a_rule_that_the_base_refutes_does_not_hide_another() {
+    let buggy = Base {
+        source: STAKING.replace("totalStaked -= amount; delete", "delete"),
+        contract: BASE.contract,
+        rules: BASE.rules.clone(),
+        texts: Vec::new(),
+    };
+    // The calls of `exit` refute the rule about the sum, before or after `reduce` is reported for it.
+    let messages = buggy.messages(&[
+        ("uint amount = staked[msg.sender];", "uint amount = staked[msg.sender] + 0;"),
+        ("staked[msg.sender] -= amount;", "staked[msg.sender] -= amount / 2;"),
+        ("!paused && amount", "amount"),
+    ]);
+    assert!(matches!(&messages[..], [only] if only.contains("while `paused` is true")), "{messages:?}");
+}
+
+#[test]
 fn hundreds_of_variables_with_equal_values_are_bounded() {
     let variables = String::from_iter((0..300).map(|at| format!("uint v{at}; ")));
     let writes = String::from_iter((0..300).map(|at| format!("v{at} += amount; ")));
@@ -317,6 +349,35 @@ fn under_forge_the_test_for_a_rule_fails_on_the_edit_alone() {
     sandbox.write("src/A.sol", &fixed);
     let fixed = forge_test(&sandbox.root(), &[solc], &[]);
     assert_eq!((fixed.passed.len(), fixed.failed.len()), (2, 0), "{}\n{text}", fixed.output);
+}
+
+#[test]
+fn no_rules_are_learned_for_a_subclass_that_a_test_deploys() {
+    for folder in ["test", "src/test"] {
+        let mut sandbox = Sandbox::new(&format!(
+            "//- foundry.toml
+            //- {folder}/Exposed.sol
+            import 'src/A.sol';
+            contract Exposed is Staking {{}}
+            //- {folder}/A.t.sol
+            import './Exposed.sol';
+            contract StakingTest {{
+                Exposed staking;
+                function setUp() public {{ staking = new Exposed(); }}
+                function test_nothing() public {{}}
+            }}"
+        ));
+        let [before, after] = [STAKING, &STAKING.replace("rate = to;", "rate = to / 2;")].map(|source| {
+            sandbox.write("src/A.sol", source);
+            sandbox.build()
+        });
+        let Running { campaign, .. } = Running::start(1);
+        campaign.set_paused(true);
+        campaign.rebase(&after, &sandbox.project().config, 1);
+        campaign.compare(before.clone(), &after, || ());
+        let names = Vec::from_iter(campaign.edited_contracts().into_iter().map(|id| &before.contract(id).name));
+        assert_eq!(names, ["Staking"], "{folder}");
+    }
 }
 
 #[test]

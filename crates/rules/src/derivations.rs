@@ -21,11 +21,10 @@ struct Accessed<'a> {
 }
 
 impl<'a> Derivations<'a> {
-    pub(crate) fn in_contract(view: &ContractView<'a>) -> Self {
+    /// `functions` are all that the contract can run.
+    pub(crate) fn in_functions(view: &ContractView<'a>, functions: &[Tree<'a>]) -> Self {
         let semantics = &view.semantics;
         let mut callees = HashMap::new();
-        let members = view.members().filter(|member| member.as_function().is_some());
-        let functions = view.reachable_with(members, &mut callees);
         let accessed: HashMap<Tree<'a>, Accessed<'a>> =
             functions.iter().map(|function| (*function, Accessed::by(&semantics.accesses(*function)))).collect();
 

@@ -9,6 +9,7 @@ use crate::{
     },
     lock::Lock,
     lowered::Lowered,
+    mentions::Mentions,
     reader::Reader,
     rule::{Form, Rule},
     rule_set::RuleSet,
@@ -133,13 +134,14 @@ impl Log {
         }
         learned.extend(self.survivors(equal_sums, Form::PerKey, PerKey::is_convincing));
         learned.extend(self.closed(terms, &amounts));
-        learned.extend(self.locked(terms));
+        let view = build.semantics().view(build.contract(terms.contract));
+        learned.extend(self.locked(terms, &Mentions::in_contract(&view)));
 
         let pairs = self.proposals(|call| ZeroTogether::proposed_by(terms, call));
         learned.extend(self.survivors(pairs, Form::ZeroTogether, ZeroTogether::is_convincing));
 
-        let view = build.semantics().view(build.contract(terms.contract));
-        let lowered = Lowered::in_contract(&view);
+        let functions = view.reachable_functions();
+        let lowered = Lowered::in_functions(&view, &functions);
         let mut growing = self.proposals(|call| NeverFalls::proposed_by(terms, call));
         growing.retain(|rule| !lowered.contradicts(rule, terms));
         learned.extend(self.survivors(growing, Form::NeverFalls, NeverFalls::is_convincing));
@@ -150,7 +152,7 @@ impl Log {
         });
         learned.extend(pairs.into_iter().map(|(rule, calls)| Learned { rule: Rule(Form::Paired(rule)), calls }));
 
-        let derivations = Derivations::in_contract(&view);
+        let derivations = Derivations::in_functions(&view, &functions);
         let mut orders = self.proposals(|call| Ordered::proposed_by(terms, call));
         orders.retain(|rule| derivations.supports(rule, terms));
         learned.extend(self.survivors(orders, Form::Ordered, |_, _| true));
@@ -193,10 +195,11 @@ impl Log {
         rules.filter_map(|rule| Some(Learned { calls: self.keepers(&rule)?, rule })).collect()
     }
 
-    fn locked(&self, terms: &Terms) -> Vec<Learned<'_>> {
+    fn locked(&self, terms: &Terms, mentions: &Mentions<'_>) -> Vec<Learned<'_>> {
         // A flag that only shares a slot with the deciding one does not stop the function.
         let mut blocking = self.reverted.clone();
         for (function, locks) in &mut blocking {
+            locks.retain(|lock| mentions.may_read(function, terms.get(lock.term)));
             if let Some(passed) = self.passed.get(function) {
                 locks.retain(|lock| !passed.contains(lock));
             }

@@ -15,6 +15,7 @@ mod forms;
 mod learn;
 mod lock;
 mod lowered;
+mod mentions;
 mod reader;
 mod role;
 mod rule;

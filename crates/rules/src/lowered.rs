@@ -13,9 +13,9 @@ pub(crate) struct Lowered<'a> {
 }
 
 impl<'a> Lowered<'a> {
-    pub(crate) fn in_contract(view: &ContractView<'a>) -> Self {
-        let functions = view.reachable(view.members().filter(|member| member.as_function().is_some()));
-        let differences = Differences::in_functions(view.clone(), &functions);
+    /// `functions` are all that the contract can run.
+    pub(crate) fn in_functions(view: &ContractView<'a>, functions: &[Tree<'a>]) -> Self {
+        let differences = Differences::in_functions(view.clone(), functions);
         let operations = functions.iter().flat_map(|function| function.descendants());
 
         let mut lowered = Self::default();

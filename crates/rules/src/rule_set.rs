@@ -40,8 +40,9 @@ impl RuleSet {
     /// or no longer computes one from the other.
     pub fn for_version(&self, build: &Build, terms: &Terms) -> Vec<Option<Rule>> {
         let view = build.semantics().view(build.contract(terms.contract));
-        let lowered = LazyCell::new(|| Lowered::in_contract(&view));
-        let derivations = LazyCell::new(|| Derivations::in_contract(&view));
+        let functions = LazyCell::new(|| view.reachable_functions());
+        let lowered = LazyCell::new(|| Lowered::in_functions(&view, &functions));
+        let derivations = LazyCell::new(|| Derivations::in_functions(&view, &functions));
         let carry_over = |rule: &Rule| {
             let mut rule = rule.clone();
             for term in rule.terms_mut() {

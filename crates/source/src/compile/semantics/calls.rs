@@ -68,6 +68,11 @@ impl<'a> ContractView<'a> {
         self.reachable_with(roots, &mut HashMap::new())
     }
 
+    /// The contract's functions, and all that they reach.
+    pub fn reachable_functions(&self) -> Vec<Tree<'a>> {
+        self.reachable(self.members().filter(|member| member.as_function().is_some()))
+    }
+
     /// Like `reachable`, with a cache of each function's callees.
     pub fn reachable_with(
         &self,
