@@ -159,7 +159,8 @@ impl<'a> File<'a> {
         contract: &ContractSurvey,
         functions: &[FunctionSurvey],
     ) -> Verdict {
-        let breaks_rule = functions.iter().any(|function| edits::breaks_rule(self.results, contract, function));
+        let mut edits = functions.iter().filter_map(|function| edits::of(self.results, contract, function));
+        let breaks_rule = edits.any(|edit| edits::breaks_rule(self.results, edit));
         if breaks_rule && !verdict.is_violated() { Verdict::Violated(edits::BREAKS_RULE.to_owned()) } else { verdict }
     }
 

@@ -180,6 +180,14 @@ mod tests {
     }
 
     #[test]
+    fn after_an_edit_the_rules_get_more_than_the_diff_and_less_than_the_search() {
+        let costs = only(&[Lane::Edit, Lane::Rules, Lane::Diff]);
+        let done = simulate(&mut Scheduler::default(), Phase::AfterEdit, costs, 100 * SLICE);
+        let [edit, rules, diff] = [Lane::Edit, Lane::Rules, Lane::Diff].map(|lane| done[lane as usize]);
+        assert!(edit > rules && rules > 2 * diff, "{done:?}");
+    }
+
+    #[test]
     fn affected_tests_go_first_but_not_forever() {
         let (mut scheduler, costs) = (Scheduler::default(), only(&[Lane::First, Lane::Edit]));
         assert_eq!(simulate(&mut scheduler, Phase::AfterEdit, costs, 40 * SLICE)[Lane::Edit as usize], 0);

@@ -29,9 +29,10 @@ impl Effects {
         let has_output = slots.is_empty() && is_succeeding_call && !replay.outcome.output.is_empty();
         // A fix may reject only the callback, whose revert the attacker hides.
         let has_callback = replay.transaction.as_ref().is_some_and(|call| call.callback.is_some());
+        let changes_read_slot = slots.iter().any(is_changed);
         // A fix may write these slots, or they may be settings that it leaves alone.
-        let idle_reads = if slots.iter().any(is_changed) { BTreeSet::new() } else { slots.clone() };
-        if idle_reads == slots || has_callback {
+        let idle_reads = if changes_read_slot { BTreeSet::new() } else { slots.clone() };
+        if !changes_read_slot || has_callback {
             let writes = replay.writes.iter().map(|write| SlotAccess { address: write.address, slot: write.slot });
             slots.extend(writes.filter(|write| !is_actor(write.address) && (has_callback || is_changed(write))));
         }

@@ -27,7 +27,7 @@ use bellwether_oracle::{
 use bellwether_search::corpus::{ReachedBy, Share};
 use bellwether_source::{
     compile::{Build, ContractId, Source, SourceId, SourceRange},
-    spec::{AnnotationId, Standard},
+    spec::AnnotationId,
 };
 use bellwether_world::harness::Harness;
 use std::{
@@ -291,13 +291,10 @@ impl Session {
         skips.collect()
     }
 
-    /// The rules for all other functions only compare events with balances, which says little about such a function.
     fn held_standard(&self) -> Vec<SourceRange> {
         let records = self.call_records();
         let held = records.0.iter().filter(|(call, record)| {
-            record.held_standard
-                && self.harness.contract_of(call.target) == Some(self.harness.contract)
-                && Standard::any_names(&self.harness.calls.function(**call).signature)
+            record.held_standard && self.harness.contract_of(call.target) == Some(self.harness.contract)
         });
         held.filter_map(|(call, _)| self.harness.definition(*call)).collect()
     }

@@ -93,11 +93,12 @@ fn reverts_for_all_others(
     for other in &others {
         let is_shown = lab.run(before, other).iter().any(|(_, shown)| shown == violation);
         let nodes = lab.runner.executor.observation().calls.nodes();
-        for at in (0..nodes.len()).filter(|at| reverted.is_asked_by(&nodes[*at])) {
-            if reads_state(nodes, at) || (nodes[at].success && !is_shown) {
-                return false;
-            }
-            inputs.push(nodes[at].input.clone());
+        let asking = Vec::from_iter((0..nodes.len()).filter(|at| reverted.is_asked_by(&nodes[*at])));
+        if asking.iter().any(|at| reads_state(nodes, *at) || (nodes[*at].success && !is_shown)) {
+            return false;
+        }
+        inputs.extend(asking.iter().map(|at| nodes[*at].input.clone()));
+        if !asking.is_empty() {
             let varied = other.calldata(&lab.harness.calls);
             fixed_words.retain(|place| varied.get(place.clone()) == calldata.get(place.clone()));
         }

@@ -126,6 +126,11 @@ impl Oracle for TokenStandard {
                 other => other,
             }
         });
+        let judgement = match judgement {
+            // The rules for all other functions only compare events with balances, which says little about such a function.
+            Held(()) if !names_function(&rules) => NotApplicable,
+            other => other,
+        };
         trial.unfocus(judgement).weight(trial)
     }
 }

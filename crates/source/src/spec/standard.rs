@@ -66,11 +66,6 @@ pub enum Demand {
 }
 
 impl Standard {
-    /// Whether a built-in standard has rules for the function with this very signature.
-    pub fn any_names(signature: &str) -> bool {
-        STANDARDS.iter().flat_map(|standard| &standard.functions).any(|rules| rules.signature == signature)
-    }
-
     /// The signature of the getter with this name.
     pub fn getter(&self, name: &str) -> Option<&str> {
         named(self.has.iter().chain(&self.getters), name)

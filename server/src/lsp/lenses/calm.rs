@@ -34,13 +34,14 @@ impl Calm<'_> {
         function: &FunctionSurvey,
         verdict: &Verdict,
     ) -> Option<String> {
-        if edits::breaks_rule(self.results, contract, function) {
+        let edit = edits::of(self.results, contract, function);
+        if edit.is_some_and(|edit| edits::breaks_rule(self.results, edit)) {
             return Some(format!("✗ {}", edits::BREAKS_RULE));
         }
         if verdict.is_violated() {
             return Some(FAILING.to_owned());
         }
-        let Some(edit) = edits::of(self.results, contract, function) else {
+        let Some(edit) = edit else {
             let is_disabled = verdict.skip().is_some_and(|skip| skip.kind == SkipKind::Disabled);
             return (self.results.settled().is_unreached(contract, function) && !is_disabled)
                 .then(|| UNREACHED.to_owned());

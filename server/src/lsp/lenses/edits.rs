@@ -23,8 +23,7 @@ pub(super) fn of<'a>(
     results.last_edits().iter().filter(|report| report.edit.source.path == source.path).find(is_it)
 }
 
-/// Whether the edit of a function breaks a learned rule or opens access, in the current build.
-pub(super) fn breaks_rule(results: &Results, contract: &ContractSurvey, function: &FunctionSurvey) -> bool {
-    results.behaviour.is_some()
-        && of(results, contract, function).is_some_and(|edit| edit.changes.iter().any(|change| change.fails_check()))
+/// Whether an edit breaks a learned rule or opens access, in the current build.
+pub(super) fn breaks_rule(results: &Results, edit: &EditReport) -> bool {
+    results.behaviour.is_some() && edit.changes.iter().any(|change| change.fails_check())
 }
