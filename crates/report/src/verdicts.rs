@@ -13,6 +13,9 @@ pub(super) struct TestCounts {
     failed: usize,
     skipped: usize,
     not_run: usize,
+    /// Those of `not_run` that only need a larger budget.
+    #[serde(skip)]
+    unfinished: usize,
 }
 
 impl TestCounts {
@@ -26,6 +29,7 @@ impl TestCounts {
                 _ if test.is_disabled() => counts.skipped += 1,
                 _ => counts.not_run += 1,
             }
+            counts.unfinished += usize::from(test.is_queued());
         }
         (counts != Self::default()).then_some(counts)
     }
@@ -33,7 +37,10 @@ impl TestCounts {
 
 impl fmt::Display for TestCounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} passed, {} failed, {} could not run", self.passed, self.failed, self.not_run)?;
+        write!(f, "{} passed, {} failed, {} could not run", self.passed, self.failed, self.not_run - self.unfinished)?;
+        if self.unfinished > 0 {
+            write!(f, ", {} unfinished", self.unfinished)?;
+        }
         if self.skipped > 0 {
             write!(f, ", {} skipped", self.skipped)?;
         }

@@ -45,6 +45,13 @@ fn a_longer_result_of_a_cheatcode_is_no_failure_of_the_test() {
 }
 
 #[test]
+fn a_fuzz_test_that_needs_more_runs_than_the_budget_is_unfinished() {
+    let test = "pragma solidity ^0.8.20; contract LongTest { function test_any(uint256 value) public pure {} }";
+    let (code, text) = fuzz(&[("foundry.toml", "[fuzz]\nruns = 10000000"), ("test/Long.t.sol", test)]);
+    assert!(code == 0 && text.contains("0 passed, 0 failed, 0 could not run, 1 unfinished"), "{text}");
+}
+
+#[test]
 fn invariants_on_transient_storage_get_a_note_unless_isolation_is_decided() {
     let test = "import '../src/Lock.sol'; contract LockTest { function invariant_it() public { new Lock().lock(); } }";
     for (settings, store, has_note) in
