@@ -3,7 +3,7 @@
 use crate::{
     exploits::reported,
     given,
-    support::{exploits::signed, sandbox::Sandbox, sequences, told},
+    support::{campaign::fuzz_with_errors, exploits::signed, sandbox::Sandbox, sequences, told},
 };
 use alloy_primitives::U256;
 use bellwether_source::project::Level;
@@ -118,6 +118,42 @@ fn a_signature_with_another_v_is_not_used_twice() {
         let garbled = valid.replace(" 27,", " 28,");
         assert_eq!(reported(source, &format!("{garbled}; {valid}")), "", "{to}");
     }
+}
+
+#[test]
+fn the_deadline_of_an_entry_that_a_batch_skips_needs_no_signature() {
+    let batch = |signed_fields: &str| {
+        let source = format!(
+            "pragma solidity ^0.8.0; contract A {{ mapping(address => mapping(uint => bool)) used;
+            function run(uint[] memory nonces, uint[] memory deadlines, uint8 v, bytes32 r, bytes32 s) external {{
+                for (uint i; i < nonces.length; i++) {{
+                    require(block.timestamp < deadlines[i]);
+                    if (nonces[i] == 0) continue;
+                    address signer = ecrecover(keccak256(abi.encode(this, {signed_fields})), v, r, s);
+                    require(signer != address(0) && !used[signer][nonces[i]]);
+                    used[signer][nonces[i]] = true; }} }} }}"
+        );
+        reported(&source, &signed("alice: run([0, 1], [4000000000, 4000000000], VRS)"))
+    };
+    assert_eq!(batch("nonces[i], deadlines[i]"), "");
+    assert!(batch("nonces[i]").starts_with("warning[signature-replay]"));
+}
+
+#[test]
+fn a_constructor_may_assert_that_its_dependencies_fit() {
+    let levels = |condition: &str| {
+        let mut sandbox = Sandbox::single(&format!(
+            "pragma solidity ^0.8.0; contract Registry {{ address public vault; }}
+            contract A {{ uint count;
+                constructor(Registry registry, address vault, uint8 fee) {{ assert({condition}); }}
+                function add() external {{ count++; }} }}"
+        ));
+        let ended = fuzz_with_errors(&sandbox.build(), &sandbox.project().config, 1, 2_000, &["A"]);
+        let assertions = ended.findings.iter().filter(|finding| finding.violation.oracle == "assertion");
+        Vec::from_iter(assertions.map(|finding| finding.level))
+    };
+    assert_eq!(levels("vault == registry.vault()"), [Level::Information]);
+    assert_eq!(levels("fee != 77"), [Level::Error]);
 }
 
 #[test]

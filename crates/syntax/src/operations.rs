@@ -164,7 +164,7 @@ impl Reader {
             context.binary = span.filter(|_| is_binary && (computes || compares));
             context.side_of = span.filter(|_| computes && (is_binary || is_assignment));
             context.widened = span.zip(integer(node).filter(|_| computes && is_assignment).map(|ty| ty.bits));
-            context.passed = span.filter(|_| matches!(syntax, Syntax::Call(call) if is_external(call)));
+            context.passed = span.filter(|_| matches!(syntax, Syntax::Call(call) if call.is_external()));
             context.built = span.filter(|_| matches!(syntax, Syntax::Call(Call { kind: CallKind::Struct, .. })));
         }
         node.children().for_each(|child| self.visit(child, context));
@@ -257,7 +257,7 @@ impl Reader {
         for node in tree.descendants() {
             match node.syntax() {
                 Syntax::Function(_) => self.shifted = shifted(node),
-                Syntax::Call(call) if !is_external(call) => {
+                Syntax::Call(call) if !call.is_external() => {
                     let Some(parameters) = call.callee.referenced().and_then(|id| parameters.get(&id)) else {
                         continue;
                     };
@@ -343,11 +343,6 @@ impl Reader {
 /// Whether a Yul operand is not computed: an identifier, a literal, or a read of the environment or storage.
 fn is_plain(word: Tree<'_>) -> bool {
     !matches!(word.syntax(), Syntax::YulCall { name, .. } if !READS.contains(&name))
-}
-
-/// Whether a call is external, judging by its type.
-fn is_external(call: Call<'_>) -> bool {
-    call.kind == CallKind::Function && call.callee.ty().contains(" external")
 }
 
 fn kind(operator: &str) -> Option<OperationKind> {

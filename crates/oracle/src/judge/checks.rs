@@ -404,6 +404,15 @@ fn reads_sender(code: Tree<'_>) -> bool {
     code.descendants().any(|node| node.is_global("msg", "sender"))
 }
 
+/// Whether an `assert` fails in a setup that Bellwether has inferred, and asks another contract of that setup.
+pub(crate) fn rejects_inferred_dependency(lab: &Lab<'_>, violation: &Violation) -> bool {
+    if !lab.is_in_setup() || lab.harness.has_fixed_setup() {
+        return false;
+    }
+    let Some(condition) = asserted_condition(lab, violation) else { return false };
+    condition.descendants().filter_map(Tree::as_call).any(|call| call.is_external())
+}
+
 /// The condition of the `assert` that fails.
 fn asserted_condition<'a>(lab: &Lab<'a>, violation: &Violation) -> Option<Tree<'a>> {
     let Place { source, span, .. } = violation.place;

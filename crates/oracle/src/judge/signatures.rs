@@ -249,7 +249,20 @@ impl ArgumentProbe<'_> {
             _ => return false,
         };
         let Some(effects) = self.effects_with(lab, field, other_word) else { return false };
-        effects != self.original || (self.is_open && self.is_deadline(lab, field))
+        if effects != self.original {
+            return true;
+        }
+        self.is_open && self.is_deadline(lab, field) && !self.is_signed_in_another_entry(lab, field)
+    }
+
+    /// Whether the same field is signed in another entry of its array. The call has then skipped this entry.
+    fn is_signed_in_another_entry(&self, lab: &mut Lab<'_>, field: &Field) -> bool {
+        let function = lab.harness.calls.function(self.call.call);
+        let Some(ty) = field.leaf(function) else { return false };
+        // All entries of an array share one description of their type.
+        let is_same_field = |other: &Field| other.leaf(function).is_some_and(|other| std::ptr::eq(other, ty));
+        let mut others = self.words.iter().filter(|(other, _)| other != field && is_same_field(other));
+        others.any(|(other, word)| !self.accepts(lab, other, word.saturating_add(U256::ONE)))
     }
 
     /// Whether the call compares a word with another argument, and accepts a larger value in neither of them.

@@ -82,6 +82,9 @@ impl Oracle for Assertion {
             trial.lower(Level::Information, "before Solidity 0.8, `assert` often stands for `require`");
             return Some(Weight::at_most(Level::Error, Grounds::OtherArguments(other)));
         }
+        if !is_strict && checks::rejects_inferred_dependency(trial, violation) {
+            trial.lower(Level::Information, "it checks a dependency that Bellwether has guessed");
+        }
         let Some(sides) = checks::sides(trial, violation) else {
             let because = "These calls make the assertion fail.";
             return Some(Weight::always(because).needing_callback(flatten::needs_callback(trial, violation)));

@@ -200,6 +200,11 @@ impl<'a> Call<'a> {
         self.node.list("names").iter().map(|name| name.text("value")).zip(self.arguments.iter())
     }
 
+    /// Whether it is a message call, judging by the type of the function.
+    pub fn is_external(self) -> bool {
+        self.kind == CallKind::Function && self.callee.ty().contains(" external")
+    }
+
     /// Whether the receiver is the first argument, through `using … for`.
     pub fn is_attached(self) -> bool {
         self.callee.is_attached_function()
