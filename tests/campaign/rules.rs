@@ -262,6 +262,24 @@ fn a_flag_that_only_shares_a_slot_with_the_checked_one_is_no_lock() {
 }
 
 #[test]
+fn an_amount_that_is_checked_beside_a_time_is_no_deadline() {
+    let base = Base::of(
+        "pragma solidity ^0.8.20;
+        contract Tap {
+            uint lastPour; uint limit = 2**200; uint poured;
+            function lower(uint8 to) external { limit = uint(to) + 1; }
+            function pour(uint16 amount) external {
+                if (block.timestamp > lastPour) lastPour = block.timestamp;
+                require(uint(amount) + 1000 < limit);
+                poured += amount;
+            }
+        }",
+    );
+    let deadlines = Vec::from_iter(base.texts.iter().filter(|text| text.contains("from `limit` on")));
+    assert!(!base.texts.is_empty() && deadlines.is_empty(), "{:#?}", base.texts);
+}
+
+#[test]
 fn a_broken_rule_is_not_blamed_on_an_unrelated_declaration() {
     let top = "struct Note { uint id; } function top() external payable { staked[msg.sender] += msg.value; }";
     let (_sandbox, campaign) = BASE.checked(&[(NEW, top)]);

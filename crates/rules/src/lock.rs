@@ -107,8 +107,7 @@ impl Lock {
     pub(crate) fn blocking(storage: &Storage<'_>, call: &Call) -> Vec<Self> {
         let observation = storage.observation;
         let last_branches = observation.branches.iter().rev().filter(|branch| branch.in_source).take(DECIDING_BRANCHES);
-        let operands = Vec::from_iter(last_branches.flat_map(|branch| [branch.left, branch.right]));
-        let clocks = Vec::from_iter(Clock::ALL.into_iter().filter(|clock| operands.contains(&clock.read(call.moment))));
+        let compared = Vec::from_iter(last_branches.map(|branch| [branch.left, branch.right]));
 
         let mut locks = Vec::new();
         for (from_end, slot) in storage.read_slots().rev().take(DECIDING_READS).enumerate() {
@@ -126,10 +125,12 @@ impl Lock {
                 };
                 // A time is compared as it is, or it is the start of a waiting period.
                 let is_time = |clock: &Clock| {
-                    operands.contains(&value)
-                        || (clock.read(call.moment) >> 1..=clock.read(call.moment)).contains(&value)
+                    let now = clock.read(call.moment);
+                    let mut with_clock = compared.iter().filter(|operands| operands.contains(&now));
+                    with_clock.any(|operands| operands.contains(&value) || (now >> 1..=now).contains(&value))
                 };
-                for state in states(sort, value, call.moment, &Vec::from_iter(clocks.iter().copied().filter(is_time))) {
+                let clocks = Vec::from_iter(Clock::ALL.into_iter().filter(is_time));
+                for state in states(sort, value, call.moment, &clocks) {
                     locks.extend(entries.iter().map(|entry| Self { term: cell.term, entry: *entry, state }));
                 }
             }
