@@ -1,6 +1,6 @@
 //! Unchecked reverts of callees, calls that always revert, arbitrary jumps and locked ether.
 
-use crate::support::{pipeline_settings, sandbox::Sandbox, told};
+use crate::support::{given, pipeline_settings, sandbox::Sandbox, told};
 use expect_test::{Expect, expect};
 
 /// Compares the level, oracle, line, message and explanation of each finding.
@@ -310,6 +310,21 @@ fn a_requirement_that_the_sender_can_meet_is_no_finding() {
         ),
         expect![[""]],
     );
+}
+
+#[test]
+fn a_forwarder_is_not_blamed_for_calls_of_a_contract_that_the_sender_names() {
+    let build = Sandbox::single(
+        "pragma solidity ^0.8.20;
+        contract Gate { function pass(uint256 code) external pure { require(code == 1); } }
+        contract Client { Gate gate = new Gate();
+            function run() external { Forwarder(msg.sender).forward(address(gate), abi.encodeCall(gate.pass, 2)); } }
+        contract Forwarder { constructor(Client) {}
+            function forward(address to, bytes calldata data) external { (bool ok,) = to.call(data); require(ok); } }",
+    )
+    .build();
+    // The selector of `run()`.
+    assert_eq!(told::text(&given::findings(&build, "Forwarder", "forward(client, 0xc0406226)")), "");
 }
 
 #[test]

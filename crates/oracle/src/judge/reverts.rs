@@ -203,8 +203,11 @@ fn reverted_call(
     let id = calls.at(by).or_else(|| lab.harness.kind_at(state, by))?;
     let selector = callee.selector()?;
     calls.instance(id).interface.by_selector(selector)?;
-    // If the sender passes the callee's address, the sender chose the reverting contract.
-    if has_part(&transaction.calldata(calls), by.as_slice()) {
+    // If the sender passes the address of the callee, or of a contract on the way to it, the sender chose the reverting call.
+    let calldata = transaction.calldata(calls);
+    let path = std::iter::successors(Some(callee), |node| Some(&nodes[node.parent?]));
+    let mut others = path.filter(|node| node.target == by || node.target != account && node.parent.is_some());
+    if others.any(|node| has_part(&calldata, node.target.as_slice())) {
         return None;
     }
     let reverted = RevertedCall { by, id, caller: account, selector, input: callee.input.clone() };
