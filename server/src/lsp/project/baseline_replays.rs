@@ -1,7 +1,7 @@
 //! [`BaselineReplays`] run the calls of new findings on the baseline, so that an edit is not blamed for an old failure that was
 //! found after it. They have a thread of their own, since one sequence may take seconds.
 
-use super::event::{EventSink, ProjectEvent};
+use super::event::{BaselineReplay, EventSink, ProjectEvent};
 use bellwether_campaign::Campaign;
 use bellwether_finding::Finding;
 use std::{
@@ -14,13 +14,6 @@ use std::{
 pub(super) struct BaselineReplays {
     is_running: bool,
     is_asked_again: bool,
-}
-
-/// The result for a finding whose world the comparison covers.
-#[derive(Debug)]
-pub(crate) struct BaselineReplay {
-    pub(super) finding: String,
-    pub(super) fails_on_baseline: bool,
 }
 
 impl BaselineReplays {

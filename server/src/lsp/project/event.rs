@@ -1,6 +1,6 @@
 //! A [`ProjectEvent`] comes from a project's builder thread or fuzzing threads.
 
-use super::{baseline_replays::BaselineReplay, build::Built, measured::Measured, mutation::Mutated};
+use super::{build::Built, measured::Measured, mutation::Mutated};
 use bellwether_finding::Finding;
 use bellwether_fuzzer as fuzz;
 use bellwether_source::compile::CompilerEvent;
@@ -37,6 +37,13 @@ pub(crate) enum ProjectEvent {
     BuilderIdle,
     /// An event from the campaign.
     Fuzzed(fuzz::Event),
+}
+
+/// The result for a finding whose world the comparison covers.
+#[derive(Debug)]
+pub(crate) struct BaselineReplay {
+    pub(super) finding: String,
+    pub(super) fails_on_baseline: bool,
 }
 
 /// Receives a project's events. It is called on the project's threads and does not block.
