@@ -58,6 +58,12 @@ impl Base {
         Self { source: source.to_owned(), contract, texts: rules.texts(build, contract), rules }
     }
 
+    /// A base whose `exit` breaks the rule about the sum, with the rules of [`BASE`].
+    fn with_unnoticed_bug() -> Self {
+        let source = STAKING.replace("totalStaked -= amount; delete", "delete");
+        Self { source, contract: BASE.contract, rules: BASE.rules.clone(), texts: Vec::new() }
+    }
+
     fn edited(&self, edits: &[(&str, &str)]) -> (Sandbox, [Arc<Build>; 2]) {
         let mut sandbox = Sandbox::new("//- foundry.toml\n");
         let edited = edits.iter().fold(self.source.clone(), |text, (old, new)| {
@@ -310,12 +316,7 @@ fn rules_follow_a_renamed_or_moved_variable_and_leave_a_retyped_one() {
 
 #[test]
 fn a_rule_that_the_same_calls_break_on_the_base_is_not_reported() {
-    let buggy = Base {
-        source: STAKING.replace("totalStaked -= amount; delete", "delete"),
-        contract: BASE.contract,
-        rules: BASE.rules.clone(),
-        texts: Vec::new(),
-    };
+    let buggy = Base::with_unnoticed_bug();
     assert_eq!(
         buggy.messages(&[("uint amount = staked[msg.sender];", "uint amount = staked[msg.sender] + 0;")]),
         [""; 0]
@@ -324,12 +325,7 @@ fn a_rule_that_the_same_calls_break_on_the_base_is_not_reported() {
 
 #[test]
 fn a_rule_that_the_base_refutes_does_not_hide_another() {
-    let buggy = Base {
-        source: STAKING.replace("totalStaked -= amount; delete", "delete"),
-        contract: BASE.contract,
-        rules: BASE.rules.clone(),
-        texts: Vec::new(),
-    };
+    let buggy = Base::with_unnoticed_bug();
     // The calls of `exit` refute the rule about the sum, before or after `reduce` is reported for it.
     let messages = buggy.messages(&[
         ("uint amount = staked[msg.sender];", "uint amount = staked[msg.sender] + 0;"),

@@ -164,7 +164,8 @@ impl Reader {
             context.binary = span.filter(|_| is_binary && (computes || compares));
             context.side_of = span.filter(|_| computes && (is_binary || is_assignment));
             context.widened = span.zip(integer(node).filter(|_| computes && is_assignment).map(|ty| ty.bits));
-            context.passed = span.filter(|_| matches!(syntax, Syntax::Call(call) if call.is_external()));
+            let is_external_call = matches!(syntax, Syntax::Call(call) if call.is_external());
+            context.passed = if is_external_call { span } else { None };
             context.built = span.filter(|_| matches!(syntax, Syntax::Call(Call { kind: CallKind::Struct, .. })));
         }
         node.children().for_each(|child| self.visit(child, context));

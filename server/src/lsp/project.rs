@@ -348,10 +348,12 @@ impl FuzzedProject {
     }
 
     fn replay_on_baseline(&mut self) {
-        if let (Some(campaign), Some(_)) = (&self.campaign, &self.results.behaviour) {
-            let findings = self.results.unreplayed_on_baseline();
-            self.baseline_replays.start(campaign, findings, self.generation, self.builder.events.clone());
+        let Some(campaign) = &self.campaign else { return };
+        if self.results.behaviour.is_none() {
+            return;
         }
+        let findings = self.results.unreplayed_on_baseline();
+        self.baseline_replays.start(campaign, findings, self.generation, self.builder.events.clone());
     }
 
     /// Pauses or resumes the campaign, depending on `paused`, manual mode and the time budget.

@@ -34,7 +34,8 @@ fn a_broken_rule_is_a_warning_at_the_edit_and_can_be_kept_as_an_annotation() {
     project.write("Bank.sol", &SOURCE.replace("total -= amount;", "total -= amount / 2;"));
     let mut options = project.options();
     options["diff.enabled"] = json!(true);
-    let (mut client, file) = (Client::open_folder(&project.root(), options), project.path("Bank.sol"));
+    let mut client = Client::open_folder(&project.root(), options);
+    let file = project.path("Bank.sol");
     client.open(&file);
 
     let is_warning = |diagnostic: &Value| diagnostic["message"] == MESSAGE && diagnostic["severity"] == 2;
@@ -102,7 +103,8 @@ contract Pool {
     project.write("Pool.sol", &source.replace("points[msg.sender] -= amount; rebook();", reordered));
     let mut options = project.options();
     options["diff.enabled"] = json!(true);
-    let (mut client, file) = (Client::open_folder(&project.root(), options), project.path("Pool.sol"));
+    let mut client = Client::open_folder(&project.root(), options);
+    let file = project.path("Pool.sol");
     client.open(&file);
 
     let is_warning = |diagnostic: &Value| diagnostic["message"].to_string().contains("after each change of");
@@ -129,7 +131,8 @@ contract Counts {
     options["diff.enabled"] = json!(true);
     options["run"] = json!("manual");
     options["calmByDefault"] = json!(true);
-    let (mut client, file) = (Client::open_folder(&project.root(), options), project.path("Counts.sol"));
+    let mut client = Client::open_folder(&project.root(), options);
+    let file = project.path("Counts.sol");
     client.open(&file);
     client.status("paused");
     let edited = source.replace("+= 2", "+= 1");
