@@ -1,5 +1,6 @@
 //! [`SourceTypes`] writes calls with the project's own contracts, structs and enums, so that a rename breaks the test's build.
-//! Structs and arrays become local variables, of which only the parts that are not zero are assigned.
+
+mod arguments;
 
 use super::{
     abi::is_identifier,
@@ -7,7 +8,7 @@ use super::{
     library::{PROXY, STUB},
     old_version::OldVersionFile,
     own_proxy::OwnProxy,
-    spelling::{as_hash_of_string, integer_argument, variable_name},
+    spelling::variable_name,
 };
 use alloy_json_abi::{InternalType, JsonAbi, Param, StateMutability};
 use bellwether_source::{
@@ -17,11 +18,7 @@ use bellwether_source::{
 use bellwether_syntax::Tree;
 use bellwether_world::{
     harness::Harness,
-    input::{
-        Function, FunctionKind, InstanceId, Origin, Transaction, Type, Value,
-        encode::is_default,
-        print::{Names, solidity_literal},
-    },
+    input::{Function, FunctionKind, InstanceId, Origin, Transaction, Value, print::Names},
 };
 use semver::Version;
 use std::{
@@ -31,8 +28,6 @@ use std::{
 
 /// The most statements that build the arguments of one call.
 const MAX_STATEMENTS: usize = 64;
-/// The longest `bytes` or `bytes32` expression that stays among several arguments.
-const MAX_LITERAL: usize = 64;
 /// Words that cannot name a variable, beside those of [`is_identifier`].
 const KEYWORDS: &str = "address after anonymous as assembly assert block bool break bytes case catch constant continue contract default \
     delete do else enum ether event external false final for function if import in indexed inline int interface internal is let \
@@ -122,17 +117,15 @@ struct ContractType<'a> {
 
 impl<'a> SourceTypes<'a> {
     pub(super) fn new(harness: &'a Harness, solc: &Version, may_import: bool, taken: BTreeSet<String>) -> Self {
-        let (imports, declarers, statements, variables) = Default::default();
-        let solc = release_of(solc);
         Self {
             harness,
-            solc,
+            solc: release_of(solc),
             may_import,
             locals: 0,
-            imports,
-            declarers,
-            statements,
-            variables,
+            imports: BTreeMap::new(),
+            declarers: BTreeMap::new(),
+            statements: Vec::new(),
+            variables: BTreeMap::new(),
             taken,
             own_proxy: None,
             old_file: None,
@@ -477,126 +470,6 @@ impl<'a> SourceTypes<'a> {
         let from = owner.source.filter(|id| build.source(declarer).foreign && has_it(id)).unwrap_or(declarer);
         self.import_from(name, Some(declarer), Some(from))
     }
-
-    fn arguments(
-        &mut self,
-        owner: ContractType<'_>,
-        values: &[Value],
-        inputs: &[Param],
-        names: Names<'_>,
-    ) -> Option<Vec<String>> {
-        let argument = |(value, input): (&Value, &Param)| {
-            let ty = source_type(input);
-            if !matches!(value, Value::Tuple(_) | Value::Array(_) | Value::FixedArray(_)) {
-                let code = self.leaf(owner, value, (input, &ty), names)?;
-                // Beside other arguments, a signature or a hash would take a line for each.
-                let is_long = matches!(&*ty, "bytes" | "bytes32") && code.len() > MAX_LITERAL && inputs.len() > 2;
-                if !is_long || input.name.is_empty() {
-                    return Some(code);
-                }
-                let name = self.local(&input.name);
-                self.locals += 1;
-                self.statements.push(format!("{ty}{} {name} = {code}", if ty == "bytes" { " memory" } else { "" }));
-                return Some(name);
-            }
-            self.import_base(owner, input, &ty)?;
-            if matches!(value, Value::Array(items) if items.is_empty()) {
-                return Some(format!("new {ty}(0)"));
-            }
-            let fallback = ty.split('[').next().and_then(|base| base.rsplit('.').next()).unwrap_or_default();
-            let name = self.local(if input.name.is_empty() { fallback } else { &input.name });
-            self.locals += 1;
-            self.statements.push(match value {
-                Value::Array(items) => format!("{ty} memory {name} = new {ty}({})", items.len()),
-                _ => format!("{ty} memory {name}"),
-            });
-            self.assign_parts(owner, &name, value, (input, &ty), names)?;
-            Some(name)
-        };
-        values.iter().zip(inputs).map(argument).collect()
-    }
-
-    /// Imports the element type of an array, or the type itself, unless it is elementary.
-    fn import_base(&mut self, owner: ContractType<'_>, input: &Param, ty: &str) -> Option<()> {
-        if is_elementary(input, ty) { Some(()) } else { self.import_type(owner, ty) }
-    }
-
-    /// Assigns the fields or elements of the variable at `path` that are not zero.
-    fn assign_parts(
-        &mut self,
-        owner: ContractType<'_>,
-        path: &str,
-        value: &Value,
-        (input, ty): (&Param, &str),
-        names: Names<'_>,
-    ) -> Option<()> {
-        let parts: Vec<(String, &Value, &Param, String)> = match value {
-            Value::Tuple(items) => {
-                let fields = items.iter().zip(&input.components);
-                fields
-                    .map(|(item, field)| (format!("{path}.{}", field.name), item, field, source_type(field)))
-                    .collect()
-            }
-            Value::Array(items) | Value::FixedArray(items) => {
-                let element = &ty[..ty.rfind('[')?];
-                (0..).zip(items).map(|(at, item)| (format!("{path}[{at}]"), item, input, element.to_owned())).collect()
-            }
-            _ => return None,
-        };
-        for (path, value, input, ty) in parts.into_iter().filter(|(_, value, ..)| !is_default(value)) {
-            if let Value::Array(items) = value {
-                self.import_base(owner, input, &ty)?;
-                self.statements.push(format!("{path} = new {ty}({})", items.len()));
-            }
-            if matches!(value, Value::Tuple(_) | Value::Array(_) | Value::FixedArray(_)) {
-                self.assign_parts(owner, &path, value, (input, &ty), names)?;
-            } else {
-                let leaf = self.leaf(owner, value, (input, &ty), names)?;
-                self.statements.push(format!("{path} = {leaf}"));
-            }
-        }
-        Some(())
-    }
-
-    /// An expression for a value other than a struct or array.
-    fn leaf(
-        &mut self,
-        owner: ContractType<'_>,
-        value: &Value,
-        (input, ty): (&Param, &str),
-        names: Names<'_>,
-    ) -> Option<String> {
-        let literal = match (value, solidity_literal(value, &Type::Bool, names)?) {
-            (Value::Function(_), _) => return None,
-            (Value::Bytes(bytes), _) if bytes.is_empty() => "\"\"".to_owned(),
-            (Value::Bytes(bytes), literal) => self.nested_call(bytes, names).unwrap_or(literal),
-            (_, literal) if literal.starts_with("type(") => literal,
-            (Value::Uint(number, _), _) => integer_argument(*number),
-            (Value::Int(number, _), _) => number.to_string(),
-            (Value::FixedBytes(word, length), _) if word.is_zero() => format!("bytes{length}(0)"),
-            (Value::FixedBytes(word, 32), literal) => as_hash_of_string(&self.harness.build, *word).unwrap_or(literal),
-            (_, literal) => literal,
-        };
-        match (&input.internal_type, value) {
-            (Some(InternalType::AddressPayable(_)), _) => Some(format!("payable({literal})")),
-            _ if is_elementary(input, ty) => Some(literal),
-            (Some(InternalType::Contract(_)), _) => self.cast_to_declared(owner, ty, &literal),
-            (Some(InternalType::Enum { .. }), Value::Uint(number, _)) => {
-                let declared = &self.harness.build.source(self.declarer(owner, ty)?).ast.declarations.enums;
-                let member = declared.iter().find(|(name, _)| name == ty)?.1.get(usize::try_from(*number).ok()?)?;
-                self.import_type(owner, ty).map(|()| format!("{ty}.{member}"))
-            }
-            _ => self.import_type(owner, ty).map(|()| format!("{ty}.wrap({literal})")),
-        }
-    }
-
-    /// Bytes that are a call of a contract of the world, as `abi.encodeCall(…)`.
-    fn nested_call(&mut self, bytes: &[u8], names: Names<'_>) -> Option<String> {
-        let calls = &self.harness.calls;
-        let call = Transaction::encoded_by(bytes, calls)?;
-        let address = names(calls.instance(call.call.target).address)?;
-        self.encoded(&call, &address, names)
-    }
 }
 
 /// The entry of a function in an ABI.
@@ -616,12 +489,6 @@ pub(crate) fn source_type(input: &Param) -> String {
     let declared = input.internal_type.as_ref().map_or_else(|| input.ty.clone(), ToString::to_string);
     let prefix = ["struct ", "enum ", "contract "].into_iter().find(|prefix| declared.starts_with(prefix));
     declared[prefix.map_or(0, str::len)..].to_owned()
-}
-
-/// Whether a type, or the elements of an array, need no import.
-fn is_elementary(input: &Param, ty: &str) -> bool {
-    let base = |ty: &str| ty.split(['[', ' ']).next().map(str::to_owned);
-    base(ty) == base(&input.ty)
 }
 
 /// `Desk` for `Desk.Ticket[]`.

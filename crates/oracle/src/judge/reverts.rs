@@ -203,11 +203,7 @@ fn reverted_call(
     let id = calls.at(by).or_else(|| lab.harness.kind_at(state, by))?;
     let selector = callee.selector()?;
     calls.instance(id).interface.by_selector(selector)?;
-    // If the sender passes the address of the callee, or of a contract on the way to it, the sender chose the reverting call.
-    let calldata = transaction.calldata(calls);
-    let path = std::iter::successors(Some(callee), |node| Some(&nodes[node.parent?]));
-    let mut others = path.filter(|node| node.target == by || node.target != account && node.parent.is_some());
-    if others.any(|node| has_part(&calldata, node.target.as_slice())) {
+    if is_chosen_by_sender(&transaction.calldata(calls), nodes, callee, account) {
         return None;
     }
     let reverted = RevertedCall { by, id, caller: account, selector, input: callee.input.clone() };
@@ -238,6 +234,15 @@ fn reverted_call(
     let depends =
         |lab: &mut Lab<'_>| reads.iter().any(|slot| passes_on(lab, state, &call, (account, *slot), &reverted));
     (!reads_state && !depends(lab)).then_some(reverted)
+}
+
+/// Whether the sender's calldata has the address of the callee, or of a contract on the way to it. The `caller` that is
+/// blamed and the transaction's own target do not count.
+fn is_chosen_by_sender(calldata: &[u8], nodes: &[CallNode], callee: &CallNode, caller: Address) -> bool {
+    let is_passed = |node: &CallNode| has_part(calldata, node.target.as_slice());
+    let path = std::iter::successors(Some(callee), |node| Some(&nodes[node.parent?]));
+    let mut inner_calls = path.filter(|node| node.parent.is_some());
+    is_passed(callee) || inner_calls.any(|node| node.target != caller && is_passed(node))
 }
 
 /// Whether a function has a condition or a modifier.

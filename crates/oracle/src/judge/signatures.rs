@@ -258,10 +258,7 @@ impl ArgumentProbe<'_> {
     /// Whether the same field is signed in another entry of its array. The call has then skipped this entry.
     fn is_signed_in_another_entry(&self, lab: &mut Lab<'_>, field: &Field) -> bool {
         let function = lab.harness.calls.function(self.call.call);
-        let Some(ty) = field.leaf(function) else { return false };
-        // All entries of an array share one description of their type.
-        let is_same_field = |other: &Field| other.leaf(function).is_some_and(|other| std::ptr::eq(other, ty));
-        let mut others = self.words.iter().filter(|(other, _)| other != field && is_same_field(other));
+        let mut others = self.words.iter().filter(|(other, _)| field.is_same_in_another_entry(other, function));
         others.any(|(other, word)| !self.accepts(lab, other, word.saturating_add(U256::ONE)))
     }
 

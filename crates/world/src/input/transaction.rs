@@ -262,4 +262,26 @@ impl Field {
         let input = function.inputs.get(usize::from(*index))?;
         input.ty.leaf(&position.path).filter(|_| position.part == ValuePart::Word)
     }
+
+    /// Whether two words differ only in an index into an array, as `orders[0].deadline` and `orders[1].deadline` do.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_same_in_another_entry(&self, other: &Self, function: &Function) -> bool {
+        self != other
+            && self.in_first_entry(function).is_some_and(|first| other.in_first_entry(function) == Some(first))
+    }
+
+    /// The same argument word with zero for each index into an array.
+    fn in_first_entry(&self, function: &Function) -> Option<Self> {
+        self.leaf(function)?;
+        let Self::Argument { index, position } = self else { return None };
+        let argument = &function.inputs[usize::from(*index)].ty;
+        let mut first = position.clone();
+        for depth in 0..first.path.len() {
+            if matches!(argument.leaf(&position.path[..depth]), Some(Type::Array(_) | Type::FixedArray(..))) {
+                first.path[depth] = 0;
+            }
+        }
+        Some(Self::Argument { index: *index, position: first })
+    }
 }
