@@ -45,7 +45,7 @@ impl Disruptions {
             return;
         }
         std::thread::sleep(Duration::from_millis(self.rng.random_range(100..1500)));
-        for compiler in descendants(client.id()) {
+        for compiler in descendants(client.process_id()) {
             let kill = Command::new("kill").args(["-KILL", &compiler.to_string()]).output().unwrap();
             self.killed += usize::from(kill.status.success());
         }

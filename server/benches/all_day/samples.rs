@@ -32,7 +32,8 @@ impl Samples {
     pub(crate) fn take_until(&mut self, end: Duration, saves: u32, client: &mut Client) {
         while let Some(left) = end.checked_sub(self.started.elapsed()) {
             client.discard_unread();
-            let (at, memory, cpu) = (self.started.elapsed(), Memory::of(client.id()), processor_time(client.id()));
+            let (at, memory, cpu) =
+                (self.started.elapsed(), Memory::of(client.process_id()), processor_time(client.process_id()));
             let Memory { now, compilers, .. } = memory;
             assert!(now > 0.0, "the server has ended, or this is not Linux");
             let state = client.statuses.last().and_then(|status| status["state"].as_str()).unwrap_or_default();

@@ -49,7 +49,7 @@ pub(crate) fn measure(subject: &Subject, arguments: &Arguments, measured: &mut M
             Ok(time) => {
                 measured.set(&column, time.as_secs_f64());
                 if measured.get(&CORES).is_none() {
-                    measured.set(&CORES, processor_time(session.client.id()).div_duration_f64(time));
+                    measured.set(&CORES, processor_time(session.client.process_id()).div_duration_f64(time));
                 }
                 session.idle_for(Duration::from_secs(arguments.seconds));
             }
@@ -138,7 +138,7 @@ impl<'a> Session<'a> {
         let since = Instant::now();
         while since.elapsed() < time {
             std::thread::sleep(SAMPLE);
-            self.peak.sample(self.client.id());
+            self.peak.sample(self.client.process_id());
             self.client.discard_unread();
         }
     }

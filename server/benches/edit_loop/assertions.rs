@@ -58,7 +58,7 @@ pub(crate) fn run(arguments: &Arguments, copy: &ProjectCopy, work: &Path, list: 
     }
     let broken_lines = &plants[..BROKEN_LINES.min(plants.len()).min(arguments.plants)];
     for assertion in broken_lines {
-        editor.break_line(assertion);
+        editor.break_line(assertion, LIMITS[1]);
     }
     let profile = arguments.perf.then(|| editor.profile_search(&plants[0], &work.join("perf.data")));
     let (memory, log) = editor.close();

@@ -88,7 +88,7 @@ impl<'a> Editor<'a> {
                 let answer = self.client.request("bellwether/tests", json!({}));
                 let tests = answer["tests"].as_array().unwrap();
                 let decided = tests.iter().filter(|test| test["state"] != "pending").count();
-                let spent = own_time(self.client.id());
+                let spent = own_time(self.client.process_id());
                 if decided > 0 {
                     first.get_or_insert(spent);
                 }
@@ -103,14 +103,23 @@ impl<'a> Editor<'a> {
         format!("{first}, {}", parts.join(", "))
     }
 
-    /// Saves a revert on the line of an assertion, then the original text.
-    pub(crate) fn break_line(&mut self, assertion: &Assertion) {
+    /// Saves a revert on the line of an assertion, and waits until a further test fails, for at most `limit` of CPU time after
+    /// the last build. Then saves the original text.
+    pub(crate) fn break_line(&mut self, assertion: &Assertion, limit: Duration) {
         let path = self.copy.root.join(&assertion.file);
         let original = self.client.open(&path);
-        for text in [assertion.with_statement(&original, "require(msg.data.length == 1); "), original] {
-            self.save_and_build(&path, &text);
-            self.wait_for_compilers();
+        let failed_before = self.tests_that_are("failed").len();
+        self.save_and_build(&path, &assertion.with_statement(&original, "require(msg.data.length == 1); "));
+        self.wait_for_compilers();
+        let built = self.built_now();
+        while self.tests_that_are("failed").len() <= failed_before
+            && self.time_since(&built) < limit
+            && !self.is_idle_since(0)
+        {
+            std::thread::sleep(PAUSE);
         }
+        self.save_and_build(&path, &original);
+        self.wait_for_compilers();
     }
 
     /// Saves an assertion that holds, and samples the server from its build on. Then saves the original text.
@@ -118,7 +127,7 @@ impl<'a> Editor<'a> {
         let path = self.copy.root.join(&assertion.file);
         let original = self.client.open(&path);
         // A build starts new workers, which perf would miss if it attached at the same time.
-        let recording = Recording::start(self.client.id(), file);
+        let recording = Recording::start(self.client.process_id(), file);
         std::thread::sleep(PAUSE);
         let built = self.save_and_build(&path, &assertion.insert_holding_into(&original));
         while self.time_since(&built) < PROFILED_TIME && !self.is_idle_since(built.statuses) {
@@ -135,12 +144,16 @@ impl<'a> Editor<'a> {
         self.client.skip_builds();
         save(&mut self.client, path, text);
         self.client.next_build();
-        Built { at: SystemTime::now(), cpu: own_time(self.client.id()), statuses: self.client.statuses.len() }
+        self.built_now()
+    }
+
+    fn built_now(&self) -> Built {
+        Built { at: SystemTime::now(), cpu: own_time(self.client.process_id()), statuses: self.client.statuses.len() }
     }
 
     /// The server's CPU time, without its compilers.
     fn time_since(&self, built: &Built) -> Duration {
-        own_time(self.client.id()) - built.cpu
+        own_time(self.client.process_id()) - built.cpu
     }
 
     /// Whether the last status says that the server is idle, if it came after this many others.
@@ -274,7 +287,7 @@ impl<'a> Editor<'a> {
 
     /// Ends the server. Returns its memory and its log.
     pub(crate) fn close(mut self) -> (Memory, String) {
-        let memory = Memory::of(self.client.id());
+        let memory = Memory::of(self.client.process_id());
         self.client.discard_unread();
         self.client.complaints.clear();
         self.client.shown.clear();

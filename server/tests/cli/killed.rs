@@ -22,7 +22,7 @@ fn kill_while_compiling(project: &Project, mut options: Value) {
     });
     let runs = |id: &str| fs::read_to_string(format!("/proc/{id}/stat")).is_ok_and(|stat| !stat.contains(") Z "));
     assert!(ids.split_whitespace().all(runs), "{ids}");
-    assert!(Command::new("kill").args(["-KILL", &client.id().to_string()]).status().unwrap().success());
+    assert!(Command::new("kill").args(["-KILL", &client.process_id().to_string()]).status().unwrap().success());
     assert_eq!(client.wait_for_end().code(), None);
     poll_until("the end of the compiler", || !ids.split_whitespace().any(runs));
 }

@@ -161,7 +161,7 @@ impl Client {
         self
     }
 
-    /// The server's process.
+    /// The server's process id.
     pub(crate) fn process_id(&self) -> u32 {
         self.process.id()
     }
@@ -389,11 +389,6 @@ impl Client {
     pub(crate) fn send_raw(&mut self, bytes: &[u8]) {
         let input = self.input.as_mut().unwrap();
         input.write_all(bytes).and_then(|()| input.flush()).unwrap();
-    }
-
-    /// The server's process id.
-    pub(crate) fn id(&self) -> u32 {
-        self.process.id()
     }
 
     /// Drops unread messages, for benchmarks.

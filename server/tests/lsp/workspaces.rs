@@ -116,7 +116,7 @@ fn each_project_of_a_workspace_is_fuzzed_until_its_folder_is_closed() {
     assert_eq!(client.diagnostics(&two).len(), 1);
     assert!(client.diagnostics(&toml)[0]["message"].as_str().unwrap().contains("`colour`"));
     // Two projects that each ask for one worker share it.
-    poll_until("one thread", || fuzzing_threads(client.id()).is_none_or(|threads| threads == 1));
+    poll_until("one thread", || fuzzing_threads(client.process_id()).is_none_or(|threads| threads == 1));
 
     let folder = json!({ "uri": uri(&project.root()), "name": "workspace" });
     client.notify("workspace/didChangeWorkspaceFolders", json!({ "event": { "added": [], "removed": [folder] } }));

@@ -134,7 +134,7 @@ impl<'a> Server<'a> {
 
     /// `budget` is spent by the server's CPU time, or by wall time while it is idle, and not while a compiler runs.
     pub(super) fn wait_for(&mut self, mut budget: Duration, mut is_done: impl FnMut(&mut Self) -> bool) -> bool {
-        let (id, started) = (self.client.id(), Instant::now());
+        let (id, started) = (self.client.process_id(), Instant::now());
         let times = || (processor_time(id), descendants(id).into_iter().map(processor_time).sum::<Duration>());
         let (mut before, mut compiled) = (times(), None);
         while !is_done(self) {
