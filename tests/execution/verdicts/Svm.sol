@@ -33,7 +33,8 @@ contract Values {
     function check_length() external pure { assert(svm.createBytes(1025, "data").length == 1025); } //= passed
     function check_anyCall() external { staysDark(svm.createCalldata(address(lamp))); } //= failed
     function check_selector(bytes4 selector) external pure { require(selector == bytes4(svm.createCalldata("ILamp"))); assert(selector == 0); } //= failed
-    function check_interface() external { staysDark(svm.createCalldata("ILamp")); } //= passed
+    function check_beyondInterface() external pure { assert(bytes4(svm.createCalldata("ILamp")) != Lamp.light.selector); } //= failed
+    function check_noView() external pure { assert(bytes4(svm.createCalldata("Lamp")) != bytes4(keccak256("isLit()"))); } //= passed
     function check_unknownName() external pure { svm.createCalldata("Lantern"); } //= not-run
     function check_tooWide() external pure { svm.createUint(257, "n"); } //= not-run
     function test_forge() external pure { svm.createUint256("n"); } //= not-run

@@ -13,7 +13,7 @@ use alloy_json_abi::{Function, StateMutability};
 use alloy_primitives::{Address, B256, Bytes, I256, U256, keccak256};
 use bellwether_source::compile::Contract;
 use revm::context_interface::journaled_state::account::JournaledAccountTr;
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
 /// The most words that one `bytes` takes. The rest of it is zeros. Heuristic.
 const MAX_WORDS_OF_BYTES: usize = 8;
@@ -203,14 +203,39 @@ fn calldata_at(call: &mut CheatCall<'_>, account: Address, includes_views: bool)
 
 /// A call of one of a contract's functions, or else of its `fallback` or `receive`.
 fn calldata(call: &mut CheatCall<'_>, contract: &Contract, includes_views: bool) -> Answer {
-    let is_view =
-        |function: &Function| matches!(function.state_mutability, StateMutability::View | StateMutability::Pure);
     let functions = Vec::from_iter(contract.abi.functions().filter(|function| includes_views || !is_view(function)));
-    let Some(function) = functions.get(next_index(call, functions.len() + 1)) else {
-        let length = BYTES_LENGTHS[next_index(call, BYTES_LENGTHS.len())];
-        // Other bytes could select a function that an interface leaves out.
-        return Ok(logged(call, "calldata", &DynSolValue::Bytes(vec![0; length])));
+    if let Some(function) = functions.get(next_index(call, functions.len() + 1)) {
+        return encoded_call(call, function);
+    }
+    match unlisted_function(call, contract) {
+        Some(function) => encoded_call(call, &function),
+        None => {
+            let length = BYTES_LENGTHS[next_index(call, BYTES_LENGTHS.len())];
+            Ok(logged(call, "calldata", &DynSolValue::Bytes(vec![0; length])))
+        }
+    }
+}
+
+/// Halmos calls the fallback with every selector that `listed` lacks, and so reaches functions that an interface leaves
+/// out. This picks a function of a contract in the build for that. `None` stands for all other selectors.
+fn unlisted_function(call: &mut CheatCall<'_>, listed: &Contract) -> Option<Function> {
+    let is_callee = |contract: &&Arc<Contract>| contract.is_deployable() && contract.abi.function("IS_TEST").is_none();
+    let contracts = Vec::from_iter(call.build()?.contracts.iter().filter(is_callee).cloned());
+    let contract = contracts.get(next_index(call, contracts.len() + 1).checked_sub(1)?)?;
+
+    let is_listed = |function: &Function| {
+        let mut overloads = listed.abi.function(&function.name).into_iter().flatten();
+        overloads.any(|overload| overload.selector() == function.selector())
     };
+    let functions = Vec::from_iter(contract.abi.functions().filter(|it| !is_view(it) && !is_listed(it)));
+    functions.get(next_index(call, functions.len().max(1))).copied().cloned()
+}
+
+fn is_view(function: &Function) -> bool {
+    matches!(function.state_mutability, StateMutability::View | StateMutability::Pure)
+}
+
+fn encoded_call(call: &mut CheatCall<'_>, function: &Function) -> Answer {
     let types = function.inputs.iter().map(Specifier::resolve).collect::<Result<_, _>>();
     let types = types.map_err(|_| {
         CheatError::new(format!("`{}` has no ABI encoding; encode the call in the test", function.name))
