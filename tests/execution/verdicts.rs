@@ -193,6 +193,15 @@ fn before_0_8_a_compiler_check_does_not_fail_a_symbolic_test() {
 }
 
 #[test]
+fn a_check_that_another_heir_calls_is_a_helper() {
+    let source = "pragma solidity ^0.8.20;
+        abstract contract Base { function check_small(uint256 n) public pure { assert(n < 9); } }
+        contract Calling is Base { function test_two() external pure { check_small(2); } } //= passed
+        contract Silent is Base { function test_nothing() external {} } //= passed";
+    check(source, "", 400);
+}
+
+#[test]
 fn with_symbolic_enabled_every_check_is_a_test() {
     let source = "pragma solidity ^0.8.20;\ncontract A { function setUp() external {}
         function checkSmall(uint256 n) external pure { assert(n < 9); } } //= failed";

@@ -14,15 +14,13 @@ use std::collections::BTreeSet;
 /// `check_…` and `prove_…` always count. Without the underscore, these prefixes also match helpers and callbacks, so
 /// the contract must have `setUp()` or `IS_TEST`. Then `prove…` counts if the contract has no forge tests, and both
 /// prefixes count if `foundry.toml` enables symbolic tests. In a contract with forge tests, a function that the
-/// contract calls is a helper.
+/// contract calls is a helper, as is one that another heir of its base calls.
 pub fn symbolic_tests(build: &Build, id: ContractId) -> BTreeSet<&str> {
     let abi = &build.contract(id).abi;
     let starts = |name: &str, prefixes: &[&str]| prefixes.iter().any(|prefix| name.starts_with(prefix));
     let has_forge_tests = || abi.functions.keys().any(|name| starts(name, &["test", "invariant", "statefulFuzz"]));
     let is_marked = || ["IS_TEST", "setUp"].iter().any(|name| abi.function(name).is_some());
-    let is_helper = |name: &str| {
-        has_forge_tests() && inherited::nodes(build, id).any(|(_, it)| it.kind == NodeKind::Call && it.name == name)
-    };
+    let is_helper = |name: &str| has_forge_tests() && is_called_by_an_heir(build, id, name);
     let named = abi
         .functions()
         .filter(|function| starts(&function.name, &["check", "prove"]) && !function.name.starts_with("proveFail"));
@@ -34,6 +32,21 @@ pub fn symbolic_tests(build: &Build, id: ContractId) -> BTreeSet<&str> {
                 && (name.starts_with("prove") && !has_forge_tests() || build.tools().runs_symbolic_tests)
     });
     tests.map(|function| function.name.as_str()).filter(|name| !is_helper(name)).collect()
+}
+
+/// Whether a contract calls its function of this name, or another contract that inherits the same function does.
+fn is_called_by_an_heir(build: &Build, id: ContractId, name: &str) -> bool {
+    let definition_in = |contract: ContractId| {
+        let mut nodes = inherited::nodes(build, contract);
+        let (source, node) = nodes.find(|(_, node)| node.kind == NodeKind::Function && node.name == name)?;
+        Some((source, node.span))
+    };
+    let calls_it = |contract: ContractId| {
+        inherited::nodes(build, contract).any(|(_, node)| node.kind == NodeKind::Call && node.name == name)
+    };
+    let definition = definition_in(id);
+    let mut with_name = build.contract_ids().filter(|contract| build.contract(*contract).abi.function(name).is_some());
+    with_name.any(|contract| definition_in(contract) == definition && calls_it(contract))
 }
 
 /// Whether a contract, or one that it creates, knows the address of Halmos's cheatcodes.
