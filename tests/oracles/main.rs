@@ -20,6 +20,7 @@ mod ledger;
 mod levels;
 mod markets;
 mod metamorphic;
+mod mocked_worlds;
 mod namespaces;
 mod oracle_pages;
 mod overflow;

@@ -42,6 +42,28 @@ pub(super) fn called(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> 
     case.suspect(&[seizing, steering].concat(), assumption)
 }
 
+/// The sender of the last call runs only mocks, as when it mints a mock vault's shares and redeems them. The fault is then
+/// the mocks', unless the author's own check fails.
+pub(super) fn only_mocks_run(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> {
+    let Finding { harness, sequence, violation, most, .. } = &case.finding;
+    let is_mock = |contract: ContractId| {
+        let (file, name) = harness.build.qualified_name(contract);
+        oracles.products.support(file, name).is_some()
+    };
+    let last = sequence.transactions.last()?;
+    let ends_in_mock = harness.contract_of(last.call.target).is_some_and(is_mock);
+    if *most >= Level::Information || is_stated(violation.oracle) || is_mock(harness.contract) || !ends_in_mock {
+        return None;
+    }
+    let has_mock = |account: Address| {
+        harness.calls.at(account).and_then(|instance| harness.contract_of(instance)).is_some_and(is_mock)
+    };
+    let mut own_steps = case.transactions().iter().filter(|step| step.call.sender == last.sender);
+    own_steps
+        .all(|step| step.nodes.iter().all(|node| has_mock(node.code) || !step.after.has_code(node.code)))
+        .then(|| Suspicion { assumption: Assumption::MockBalances, controls: Vec::new() })
+}
+
 /// The calls of mocks' helpers in a finding, as indices into its transactions.
 #[derive(Debug, Default)]
 struct MockCalls {

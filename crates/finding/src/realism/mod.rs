@@ -27,7 +27,7 @@ use std::sync::Arc;
 type Detector = fn(&Case, &mut OracleSet) -> Option<Suspicion>;
 
 /// Those that change the setup come first, since the others keep it.
-const DETECTORS: [Detector; 14] = [
+const DETECTORS: [Detector; 16] = [
     test_steps::impossible,
     implementation::bare,
     implementation::as_dependency,
@@ -40,6 +40,8 @@ const DETECTORS: [Detector; 14] = [
     roles::stand_in_sender,
     wallet::careless,
     mock_helpers::called,
+    mock_helpers::only_mocks_run,
+    variation::missing_token,
     variation::inferred_callee,
     variation::guessed_deployment,
 ];

@@ -2,14 +2,42 @@
 
 use super::case::{Case, Suspicion};
 use crate::model::Finding;
+use alloy_primitives::{U256, keccak256};
+use bellwether_evm::evm::CallNode;
 use bellwether_oracle::{
-    oracle::{OracleSet, UserCheck, is_harness, traits},
+    oracle::{OracleSet, UserCheck, is_harness, is_stated, traits},
     witness::Assumption,
 };
 use bellwether_world::{
-    input::{FunctionKind, Sequence},
+    input::{FunctionKind, Sequence, Value},
     world::World,
 };
+
+/// The bits of the largest amount of a real token. Heuristic.
+const MAX_AMOUNT_BITS: usize = 128;
+
+/// An account without code stands for a token, and so lets a user pay an amount that nobody can hold.
+pub(super) fn missing_token(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
+    if is_stated(case.finding.violation.oracle) || !has_huge_argument(&case.finding.sequence) {
+        return None;
+    }
+    let is_made_up = case.transactions().iter().any(|step| {
+        let mut codeless = step.nodes.iter().filter(|node| !step.after.has_code(node.target));
+        step.succeeded && codeless.any(pulls_huge_amount)
+    });
+    is_made_up.then(|| Suspicion { assumption: Assumption::ArbitraryNumbers, controls: Vec::new() })
+}
+
+fn has_huge_argument(sequence: &Sequence) -> bool {
+    let arguments = sequence.transactions.iter().flat_map(|call| &call.arguments);
+    arguments.filter_map(Value::as_uint).any(|(number, _)| number.bit_len() > MAX_AMOUNT_BITS)
+}
+
+fn pulls_huge_amount(node: &CallNode) -> bool {
+    let selector = &keccak256("transferFrom(address,address,uint256)")[..4];
+    let amount = node.input.strip_prefix(selector).and_then(|arguments| arguments.get(64..96));
+    amount.is_some_and(|amount| U256::from_be_slice(amount).bit_len() > MAX_AMOUNT_BITS)
+}
 
 /// A call that always reverts is a fact about the world, unless the project's own code created the callee and gave it
 /// none of the planner's values.
