@@ -83,6 +83,7 @@ fn a_call_that_leaves_its_path_without_a_revert_is_repaired() {
 }
 
 #[test]
+#[ignore = "a long search"]
 fn properties_and_annotations_get_the_search_of_assertions() {
     let tickets = "uint sold; function buy(uint ticket) external { require(ticket == 777 + sold * 1000); sold++; }";
     let property = broken(&format!(

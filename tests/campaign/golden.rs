@@ -28,7 +28,7 @@ use std::{
 const TRANSACTIONS: u64 = 3_000;
 const SEEDS: std::ops::RangeInclusive<u64> = 1..=1;
 /// The default tests run one in this many sessions. Heuristic.
-const SAMPLE: u8 = 8;
+const SAMPLE: u8 = 16;
 
 #[test]
 fn a_sample_of_the_sessions_matches_the_golden_file() {

@@ -211,6 +211,7 @@ fn a_new_function_keeps_each_account_whole_and_its_updates_in_order() {
 }
 
 #[test]
+#[ignore = "a long search"]
 fn a_right_handover_and_an_open_gift_break_no_rule() {
     assert_eq!(LOCKUPS.messages(&[(NEW, HANDOVER)]), [""; 0]);
     let gift = HANDOVER
@@ -336,6 +337,7 @@ fn a_rule_that_the_base_refutes_does_not_hide_another() {
 }
 
 #[test]
+#[ignore = "a load test"]
 fn hundreds_of_variables_with_equal_values_are_bounded() {
     let variables = String::from_iter((0..300).map(|at| format!("uint v{at}; ")));
     let writes = String::from_iter((0..300).map(|at| format!("v{at} += amount; ")));

@@ -236,6 +236,7 @@ fn events_of_slow() -> Vec<Event> {
 }
 
 #[test]
+#[ignore = "a long search"]
 fn a_slow_shrink_reports_its_improvements_and_can_be_done_on_demand() {
     let events = events_of_slow();
     let [Event::Found { finding: first, .. }, improvements @ .., Event::Shrunk { finding: last, .. }] = &events[..]

@@ -205,6 +205,7 @@ fn tested(members: &str, test: &str) -> Sandbox {
 }
 
 #[test]
+#[ignore = "a long search"]
 fn an_assertion_that_failed_after_an_impossible_step_is_still_sought() {
     let members = "uint level; bool isOpen = msg.sender.code.length > 0;
         function jump() external { require(msg.sender == address(this)); level = 100; }

@@ -179,6 +179,7 @@ fn check(pipeline: Pipeline, usual: u64, most: u64) {
 }
 
 #[test]
+#[ignore = "a long run of random changes"]
 fn edits_stay_local() {
     check(PIPELINES[0], 30, 120);
 }

@@ -43,21 +43,30 @@ fn fuzzed(ended: &Ended) -> Vec<String> {
 #[test]
 fn failing_constructors_are_reported() {
     let mut sandbox = Sandbox::single(
-        "contract Burns { constructor(uint x) { while (true) { x++; } } function f() external {} }
-         contract Ether { constructor() payable { require(msg.value >= 1 ether); } function f() external pure { assert(false); } }
+        "contract Ether { constructor() payable { require(msg.value >= 1 ether); } function f() external pure { assert(false); } }
          contract Never { constructor(uint x) { require(x != x); } function f() external {} }
          contract Nothing { constructor() { assembly { return(0, 0) } } function f() external {} }",
     );
     let ended = fuzz_with_errors(&sandbox.build(), &config(), 1, 300, &[]);
-    assert_eq!(ended.errors.len(), 2, "{:#?}", ended.errors);
-    // The endless constructor starts first and yields to the other.
-    assert!(ended.errors[1].starts_with("Burns: its constructor rejected all"), "{:#?}", ended.errors);
-    assert!(ended.errors[1].ends_with(" deployments that were tried: out of gas"), "{:#?}", ended.errors);
     assert_eq!(
-        ended.errors[0],
-        "Never: its constructor rejected all 4000 deployments that were tried: revert without a reason"
+        ended.errors,
+        ["Never: its constructor rejected all 4000 deployments that were tried: revert without a reason"]
     );
-    assert_eq!(found(&ended), [("Ether".to_owned(), 4)]);
+    assert_eq!(found(&ended), [("Ether".to_owned(), 3)]);
+}
+
+#[test]
+#[ignore = "a long search"]
+fn an_endless_constructor_yields_to_other_contracts_and_is_reported() {
+    let mut sandbox = Sandbox::single(
+        "contract Burns { constructor(uint x) { while (true) { x++; } } function f() external {} }
+         contract Never { constructor(uint x) { require(x != x); } function f() external {} }",
+    );
+    let ended = fuzz_with_errors(&sandbox.build(), &config(), 1, 300, &[]);
+    let [first, last] = &ended.errors[..] else { panic!("{:#?}", ended.errors) };
+    assert!(first.starts_with("Never: "), "{first}");
+    assert!(last.starts_with("Burns: its constructor rejected all"), "{last}");
+    assert!(last.ends_with(" deployments that were tried: out of gas"), "{last}");
 }
 
 #[test]

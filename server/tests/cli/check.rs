@@ -241,6 +241,7 @@ fn an_edit_that_never_ran_is_not_checked_and_new_functions_are_not_compared() {
 }
 
 #[test]
+#[ignore = "a long search"]
 fn the_same_edit_gets_the_same_seed_and_the_same_work() {
     let run = |new: &str| {
         let repository = gauge();

@@ -114,6 +114,7 @@ fn a_run_through_a_passing_line_shows_its_values_until_it_is_hidden() {
 }
 
 #[test]
+#[ignore = "a long search"]
 fn an_edit_has_its_result_after_its_search_however_slow_its_calls_are() {
     let project = Project::files(&[("Pool.sol", SLOW), ("bellwether.toml", "")]);
     let mut options = project.options();

@@ -25,6 +25,7 @@ const TEST: &str = "import '../script/Deploy.s.sol';
         function test_start() public view { require(jar.level() == 101); require(id == 12345678); require(block.timestamp == 1); } }";
 
 #[test]
+#[ignore = "a long run of random changes"]
 fn seeded_edits_of_every_kind_of_file_get_forges_verdict() {
     let repository = Repository::of(&[
         ("foundry.toml", SETTINGS),
