@@ -122,6 +122,41 @@ fn an_abstract_contract_is_not_blamed_for_what_its_mock_adds() {
 }
 
 #[test]
+fn a_token_is_checked_with_the_balances_that_its_own_code_mints_for_a_mock() {
+    let report_with = |kind: &str, mint: &str| {
+        let coin = format!(
+            "{kind} Coin {{
+                mapping(address => uint) public balanceOf; mapping(address => mapping(address => uint)) public allowance;
+                function transfer(address to, uint amount) external returns (bool) {{
+                    balanceOf[msg.sender] -= amount; balanceOf[to] += 2 * amount; return true;
+                }}
+                function _mint(address to, uint amount) internal {{ balanceOf[to] += amount; }}
+            }}"
+        );
+        let mut tests = format!(
+            "import '../src/Coin.sol';
+            contract MockCoin is Coin {{ function mint(address to, uint64 amount) external {{ {mint} }} }}
+            contract TransferTest {{
+                MockCoin coin;
+                function setUp() public {{ coin = new MockCoin(); }}
+                function test_transfer() public {{ coin.transfer(address(1), 0); }}
+            }}"
+        );
+        if kind == "contract" {
+            tests += "contract EmptyTest { Coin coin; function setUp() public { coin = new Coin(); } function test_it() public {} }";
+        }
+        let mut sandbox = project("^0.8.20", &[("src/Coin.sol", &coin), ("test/Coin.t.sol", &tests)]);
+        report(&mut sandbox, vec!["src/Coin.sol:*".to_owned()], 2_000)
+    };
+    for (kind, shown_as) in [("abstract contract", "CoinWrapper"), ("contract", "Coin")] {
+        let report = report_with(kind, "_mint(to, amount);");
+        assert!(alarms(&report).contains(&"warning token-standard".to_owned()), "{kind}: {:?}", alarms(&report));
+        assert_eq!(verdict(&report, shown_as), "violated");
+    }
+    assert_eq!(alarms(&report_with("contract", "balanceOf[to] += amount;")), [""; 0]);
+}
+
+#[test]
 fn attacks_on_an_abstract_contract_without_an_heir_are_listed_as_not_checked() {
     let report = purse(PAYS_AGAIN, None);
     assert_eq!(verdict(&report, "PurseWrapper"), "inconclusive");

@@ -296,7 +296,12 @@ fn an_edit_gets_the_world_of_the_tests_that_run_it() {
     editor.sandbox.write(
         "test/A.t.sol",
         "pragma solidity ^0.8.20; import '../A.sol';
-        contract ATest { A a; function setUp() public { a = new A(0); } function test_nothing() public {} }
+        contract ATest {
+            A a;
+            function setUp() public { a = new A(0); }
+            function test_first() public view { a.at(0); }
+            function test_second() public view { a.at(1); }
+        }
         contract PayTest { A a; function setUp() public { a = new A(123456789); } function test_pay() public { a.pay(1); } }",
     );
     let has_world = |editor: &Editor| {

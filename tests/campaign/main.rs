@@ -28,6 +28,7 @@ mod seeds;
 mod session;
 mod shrinking;
 mod spelling;
+mod suite_choice;
 mod targets;
 mod techniques;
 mod traces;

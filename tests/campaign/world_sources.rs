@@ -1,6 +1,6 @@
 //! Worlds that are made of more than the project's contracts and tests: clones, dependencies and deploy scripts.
 
-use crate::support::{campaign::fuzz_contracts, running::Running, sandbox::Sandbox};
+use crate::support::{campaign::fuzz_contracts, report::report, running::Running, sandbox::Sandbox};
 
 /// The lines of the assertions that fail in a contract.
 fn failing_lines(files: &str, contract: &str) -> Vec<u32> {
@@ -143,4 +143,31 @@ fn a_callee_that_a_test_wires_to_another_caller_is_no_finding() {
     );
     let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 2_000, &["Walker"]);
     assert_eq!(Vec::from_iter(ended.findings.iter().map(|it| &it.message)), [""; 0]);
+}
+
+#[test]
+fn a_contract_that_cannot_be_deployed_names_the_subclass_that_runs_its_code() {
+    let mut sandbox = Sandbox::new(
+        "//- foundry.toml\n//- src/Gate.sol\npragma solidity ^0.8.20;
+        contract Gate {
+            uint passes;
+            constructor() { require(isWired()); }
+            function isWired() internal virtual returns (bool) { return false; }
+            function pass() external { passes++; }
+        }
+        //- test/Gate.t.sol
+        import '../src/Gate.sol';
+        contract Exposed is Gate {
+            function isWired() internal pure override returns (bool) { return true; }
+            function count() external view returns (uint) { return passes; }
+        }
+        contract GateTest {
+            Exposed gate;
+            function setUp() public { gate = new Exposed(); }
+            function test_pass() public { gate.pass(); }
+        }",
+    );
+    let report = report(&mut sandbox, vec!["Gate".to_owned()], 200);
+    let gate = report["contracts"].as_array().unwrap().iter().find(|contract| contract["name"] == "Gate").unwrap();
+    assert!(gate["reason"].to_string().contains("runs only in the tests' subclass `Exposed`"), "{gate:#}");
 }

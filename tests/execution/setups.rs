@@ -458,31 +458,6 @@ fn a_world_stays_until_its_test_is_recompiled() {
 }
 
 #[test]
-fn the_test_named_after_a_contract_is_preferred() {
-    let mut sandbox = sandbox();
-    let other = |name: &str, more: &str| {
-        format!(
-            "pragma solidity ^0.8.20;
-            import {{Token, Vault}} from \"../src/Vault.sol\";
-            contract {name} {{
-                Token token; Token second; Vault vault;
-                function setUp() public {{ token = new Token(); {more} }}
-                function test_it() public {{}} }}"
-        )
-    };
-    sandbox.write("test/All.t.sol", &other("AllTest", "second = new Token(); vault = new Vault(token);"));
-    sandbox.write("test/Token.t.sol", &other("TokenTest", ""));
-    let ended = fuzz(&mut sandbox);
-    let told = ended.progress.iter().filter(|it| it.suite.is_some());
-    let told = told.map(|it| format!("{}: {}\n", it.harness.compiled().name, it.suite.as_ref().unwrap()));
-    expect![[r#"
-        Token: TokenTest
-        Vault: VaultTest
-    "#]]
-    .assert_eq(&told.collect::<String>());
-}
-
-#[test]
 fn a_selected_contract_uses_the_world_of_an_unselected_test() {
     let mut sandbox = sandbox();
     let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 100, &["Vault"]);

@@ -288,6 +288,9 @@ impl Report {
         for survey in campaign.survey().contracts {
             let (file, name) = survey.harness.build.shown_name(survey.harness.contract);
             let key = [project, file, name].map(str::to_owned);
+            if survey.is_deployed_subclass() {
+                self.mocks.remove(&key);
+            }
             self.verdicts.insert(key.clone(), survey.verdict(0, &tests));
             let isolation = isolation::note(project, &survey.harness).filter(|note| !self.notes.contains(note));
             self.notes.extend(isolation);

@@ -24,6 +24,7 @@ mod program;
 mod programs;
 mod proxied;
 mod recognition;
+mod selectors;
 mod sides;
 mod used_layout;
 

@@ -2,7 +2,7 @@
 //! its initializer.
 
 use super::case::Executed;
-use alloy_primitives::{Address, U256};
+use alloy_primitives::Address;
 use bellwether_evm::{
     code::{Program, Programs, Stage},
     evm::{CallKind, CallNode, Snapshot},
@@ -60,14 +60,7 @@ fn has_function(harness: &Harness, contract: ContractId, function: &Function) ->
 
 /// Whether the selector of a function is among the constants of a program.
 pub(super) fn has_selector(program: &Program, function: &Function) -> bool {
-    let Some(selector) = function.selector else { return false };
-    // The optimizer strips the trailing zero bits of a selector.
-    let selector = without_trailing_zeros(U256::from(u32::from_be_bytes(selector)));
-    program.constants().iter().any(|constant| without_trailing_zeros(*constant) == selector)
-}
-
-fn without_trailing_zeros(word: U256) -> U256 {
-    word >> word.trailing_zeros()
+    function.selector.is_some_and(|selector| program.pushes_selector(selector))
 }
 
 /// The name of a deploy script or recorded deployment that sends an initializer in a transaction of its own, or never

@@ -27,6 +27,7 @@ use bellwether_oracle::{
 use bellwether_search::corpus::{ReachedBy, Share};
 use bellwether_source::{
     compile::{Build, ContractId, Source, SourceId, SourceRange},
+    project::Products,
     spec::AnnotationId,
 };
 use bellwether_world::harness::Harness;
@@ -107,6 +108,8 @@ pub struct ContractSurvey {
     pub(crate) fork_gaps: BTreeMap<SourceRange, String>,
     /// The oracle and location of each error or warning that a call of the contract causes in one of its worlds.
     pub(crate) failures: Vec<(&'static str, Place)>,
+    /// Which contracts of the build are production code.
+    pub(crate) products: Products,
     /// The checks of annotations in all sessions.
     pub(crate) tallies: Arc<Tallies>,
     /// The session with the highest coverage, for further queries while it exists.
@@ -458,6 +461,7 @@ impl Worlds<'_> {
             held_standard: self.held_standard(),
             unchanged: variables.unchanged(harness, &tallies.variables, &successes.in_set_up),
             failures: self.failures(),
+            products: harness.build.products(&self.first().config()),
             tallies: tallies.clone(),
             assertions_hold: self.assertions_hold(),
             functions: functions.into_values().collect(),

@@ -77,6 +77,8 @@ pub struct Session {
     has_reported_undeployable: AtomicBool,
     /// Whether the contract is fuzzed in the world of a test contract as well.
     has_other_world: AtomicBool,
+    /// The name of the test code that inherits the contract and is fuzzed in its place.
+    subclass: OnceLock<String>,
     /// For an inferred world, the sessions of its contract in the project's own worlds.
     pub(super) real_worlds: Mutex<Vec<Weak<Session>>>,
     /// For each file that defines its contract or a base, the inferred worlds of the contracts that are made of that file.
@@ -135,6 +137,7 @@ impl Session {
             shrinks: ShrinkQueue::default(),
             has_reported_undeployable: AtomicBool::new(false),
             has_other_world: AtomicBool::new(false),
+            subclass: OnceLock::new(),
             real_worlds: Mutex::default(),
             relatives: Mutex::default(),
             own_files: OnceLock::new(),
@@ -184,6 +187,7 @@ impl Session {
             shrinks: ShrinkQueue::default(),
             has_reported_undeployable: AtomicBool::new(false),
             has_other_world: AtomicBool::new(false),
+            subclass: OnceLock::new(),
             real_worlds: Mutex::default(),
             relatives: Mutex::default(),
             own_files: OnceLock::new(),
@@ -466,7 +470,22 @@ impl Session {
     pub(crate) fn given_up(&self) -> Option<String> {
         let panics = self.shared.panics();
         let abandoned = || format!("Bellwether had {panics} internal errors while fuzzing it, and stopped");
-        self.undeployable().map(str::to_owned).or_else(|| self.is_abandoned().then(abandoned))
+        self.explain_undeployable().or_else(|| self.is_abandoned().then(abandoned))
+    }
+
+    /// Why the contract cannot be deployed, if so, and which subclass runs its code instead.
+    fn explain_undeployable(&self) -> Option<String> {
+        let why = self.undeployable()?;
+        Some(match self.subclass.get() {
+            Some(subclass) => format!("its code runs only in the tests' subclass `{subclass}`. On its own, {why}"),
+            None => why.to_owned(),
+        })
+    }
+
+    /// Records the name of the test code that inherits the contract and is fuzzed in its place.
+    #[doc(hidden)]
+    pub fn set_subclass(&self, name: String) {
+        self.subclass.get_or_init(|| name);
     }
 
     /// Whether its contract is support code: a test, mock or example.
@@ -522,12 +541,11 @@ impl Session {
 
     /// Reports once for each build that the contract cannot be deployed, if so.
     pub fn report_undeployable(&self) {
-        if let Some(why) = self.undeployable().filter(|_| self.has_anything_to_run())
+        if let Some(why) = self.explain_undeployable().filter(|_| self.has_anything_to_run())
             && !self.has_other_world()
             && !self.has_reported_undeployable.swap(true, Ordering::Relaxed)
         {
-            let (generation, harness, why) = (self.generation, self.harness.clone(), why.to_owned());
-            self.emit(Event::Undeployable { generation, harness, why });
+            self.emit(Event::Undeployable { generation: self.generation, harness: self.harness.clone(), why });
         }
     }
 

@@ -9,7 +9,7 @@ use crate::{
         never_succeeded::NeverSucceeded,
         survey::{BlockState, ContractSurvey, FunctionSurvey},
     },
-    session::{call_records::MANY_CALLS, verdicts::TestVerdict},
+    session::{call_records::MANY_CALLS, sessions::is_deployed_subclass, verdicts::TestVerdict},
 };
 use bellwether_finding::Finding;
 use bellwether_oracle::{
@@ -17,8 +17,15 @@ use bellwether_oracle::{
     witness::{Skip, SkipKind},
 };
 use bellwether_source::compile::SourceRange;
-use bellwether_world::input::print::{counted, listed};
-use std::{cell::LazyCell, collections::BTreeSet, sync::Arc};
+use bellwether_world::{
+    harness::Harness,
+    input::print::{counted, listed},
+};
+use std::{
+    cell::LazyCell,
+    collections::BTreeSet,
+    sync::{Arc, Weak},
+};
 
 const WAIT: &str = "let the fuzzer run longer";
 
@@ -62,14 +69,29 @@ impl ContractSurvey {
         if !Arc::ptr_eq(&finding.harness.build, build) {
             return false;
         }
-        // A wrapper shows the verdict on an abstract contract, whose attacks run on a test's mock.
-        let is_of_wrapped_code = || {
-            let mut functions = self.functions.iter().map(|function| function.definition);
-            build.is_wrapper(self.harness.contract)
-                && build.is_test_heir(finding.harness.contract)
+        let mut functions = self.functions.iter().map(|function| function.definition);
+        self.failures.contains(&(oracle, place))
+            || self.is_stood_in_for_by(&finding.harness)
                 && functions.any(|(source, span)| source == place.source && span.contains(place.span))
-        };
-        self.failures.contains(&(oracle, place)) || is_of_wrapped_code()
+    }
+
+    /// Whether test code is fuzzed for this contract's sake: the mock of a wrapped abstract contract, or a subclass that
+    /// a test deploys.
+    fn is_stood_in_for_by(&self, other: &Harness) -> bool {
+        let build = &self.harness.build;
+        if build.is_wrapper(self.harness.contract) {
+            return build.is_test_heir(other.contract);
+        }
+        let own = self.harness.compiled();
+        is_deployed_subclass(other, &self.products)
+            && build.semantics().inherits(other.compiled(), own.source, &own.name)
+    }
+
+    /// Whether the contract is test code that a `setUp()` deploys in place of a production contract.
+    #[doc(hidden)]
+    pub fn is_deployed_subclass(&self) -> bool {
+        let mut sessions = self.sessions.iter().filter_map(Weak::upgrade);
+        sessions.any(|session| is_deployed_subclass(&session.harness, &self.products))
     }
 
     /// The verdict on one of the contract's functions.

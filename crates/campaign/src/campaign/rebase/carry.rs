@@ -124,6 +124,9 @@ impl Rebase<'_> {
         if session.harness.observed_in().is_none() && self.made.contains(&session.harness.contract) {
             session.set_has_other_world();
         }
+        if !session.is_outdated {
+            self.record_subclass(session);
+        }
     }
 
     /// A session on a contract that is new in this process: it starts from the corpus store and this corpus.

@@ -91,6 +91,7 @@ impl Campaign {
             worldless: BTreeMap::new(),
             orphans,
             made: BTreeSet::new(),
+            subclasses: BTreeMap::new(),
             suites: Vec::new(),
             affected_suites: None,
             edits: Vec::new(),

@@ -43,6 +43,8 @@ pub(super) struct Rebase<'a> {
     pub(super) orphans: Orphans,
     /// Contracts that a test's `setUp()` deploys.
     pub(super) made: BTreeSet<ContractId>,
+    /// For some production contracts, the test code that a `setUp()` deploys in their place.
+    pub(super) subclasses: BTreeMap<ContractId, ContractId>,
     /// The test contracts of the build.
     pub(super) suites: Vec<Arc<Harness>>,
     /// Counted on first use, which must come before early sessions replace those of the old build.

@@ -36,9 +36,9 @@ impl Rebase<'_> {
         let products = self.build.products(self.config);
         let mut wanted = self.options.contracts_of(self.build);
         wanted.retain(|id| is_product(self.build, &products, *id));
-        let mut subclasses = suite_choice::deployed_subclasses(self.build, &products, &suites, &wanted);
-        subclasses.retain(|id| !wanted.contains(id));
-        wanted.extend(subclasses);
+        let subclasses = suite_choice::deployed_subclasses(self.build, &products, &suites, &wanted);
+        let further = BTreeSet::from_iter(subclasses.values().copied().filter(|id| !wanted.contains(id)));
+        wanted.extend(further);
         for id in wanted {
             let seeding = suite_choice::seeding(&suites, id);
             let worlds =
@@ -55,12 +55,24 @@ impl Rebase<'_> {
         for session in opened.values().filter(|session| self.made.contains(&session.harness.contract)) {
             session.set_has_other_world();
         }
+        self.subclasses = subclasses;
+        for session in opened.values() {
+            self.record_subclass(session);
+        }
         for (contract, why) in self.worldless.clone() {
             if !self.made.contains(&contract) {
                 self.campaign.history().add_worldless(contract, why.clone());
                 let (generation, build) = (self.generation, self.build.clone());
                 (self.campaign.listener)(Event::Worldless { generation, build, contract, why });
             }
+        }
+    }
+
+    /// Records the subclass that is fuzzed in place of a session's contract, if there is one.
+    pub(super) fn record_subclass(&self, session: &Session) {
+        let subclass = self.subclasses.get(&session.harness.contract);
+        if let Some(subclass) = subclass.filter(|subclass| self.made.contains(subclass)) {
+            session.set_subclass(self.build.contract(*subclass).name.clone());
         }
     }
 

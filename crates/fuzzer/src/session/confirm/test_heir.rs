@@ -2,15 +2,18 @@
 
 use crate::session::sessions::{is_test_code, stands_in_for_base};
 use bellwether_finding::Finding;
+use bellwether_oracle::oracle::traits;
 use bellwether_source::{
-    compile::{SourceId, SourceRange},
+    compile::{Semantics, SourceId, SourceRange},
     project::Products,
 };
+use bellwether_syntax::{Syntax, Tree};
 use bellwether_world::harness::HarnessKind;
 use std::collections::BTreeSet;
 
 /// Whether the finding's contract stands in for its base, and the finding may depend on the mock: it lies there, calls
-/// one of the mock's functions, or ends with a call that runs one, such as an empty hook.
+/// one of the mock's functions, or ends with a call that runs one, such as an empty hook. A token standard must hold in
+/// every state that the base's own code makes, so a `mint` that only calls `_mint` does not count against its findings.
 pub(super) fn needs_mock(finding: &Finding, products: &Products) -> bool {
     let (harness, build) = (&finding.harness, &finding.harness.build);
     if !stands_in_for_base(harness, products) || harness.kind() != HarnessKind::Contract {
@@ -25,10 +28,24 @@ pub(super) fn needs_mock(finding: &Finding, products: &Products) -> bool {
     let calls_added = |function: SourceRange| {
         view.callees(view.semantics.at(function)).filter_map(|callee| callee.range()).any(is_added)
     };
+    let mut called =
+        Vec::from_iter(finding.sequence.transactions.iter().filter_map(|call| harness.definition(call.call)));
+    if traits(finding.violation.oracle).checks_conformance {
+        called.retain(|function| {
+            let reached = view.reachable([view.semantics.at(*function)]);
+            reached.into_iter().any(|code| code.range().is_some_and(is_added) && may_write(&view.semantics, code))
+        });
+    }
     let place = finding.violation.place;
     is_added((place.source, place.span))
-        || finding.sequence.transactions.iter().filter_map(|call| harness.definition(call.call)).any(is_added)
+        || called.into_iter().any(is_added)
         || last_functions(finding).into_iter().any(|function| is_added(function) || calls_added(function))
+}
+
+/// Whether a function may write storage itself, apart from the functions that it calls.
+fn may_write<'a>(semantics: &Semantics<'a>, function: Tree<'a>) -> bool {
+    semantics.accesses(function).iter().any(|access| access.write.is_some())
+        || function.descendants().any(|node| matches!(node.syntax(), Syntax::Assembly(_)))
 }
 
 /// The functions and modifiers that the finding's last step runs.
