@@ -3,6 +3,7 @@
 use crate::support::{
     campaign::start,
     poll::poll_until,
+    report::{report, tests},
     running::{Running, until_quiet},
     sandbox::Sandbox,
 };
@@ -248,4 +249,22 @@ fn a_slow_shrink_reports_its_improvements_and_can_be_done_on_demand() {
     let on_demand = shrunk(first, &Config::default());
     assert!(on_demand.shrunk && !first.shrunk);
     assert_eq!(on_demand.sequence, last.sequence);
+}
+
+#[test]
+fn a_unit_test_of_medium_length_does_not_wait_for_a_long_one() {
+    let mut sandbox = Sandbox::new(&format!(
+        "//- foundry.toml\n//- test/A.t.sol\n{HEAD}contract ATest {{
+            function spin(uint rounds) private pure {{ for (uint i; i < rounds;) {{ unchecked {{ ++i; }} }} }}
+            function test_long() public pure {{ spin(700_000); }}
+            function test_medium() public pure {{ spin(180_000); }}
+        }}"
+    ));
+    let mut passed_within = |executions: u64| {
+        let report = report(&mut sandbox, Vec::new(), executions);
+        let passed = tests(&report).filter(|(_, test)| test["status"] == "passed");
+        Vec::from_iter(passed.map(|(_, test)| test["name"].as_str().unwrap().to_owned()))
+    };
+    let first = (1..10).map(&mut passed_within).find(|passed| !passed.is_empty());
+    assert_eq!(first.unwrap(), ["test_medium"]);
 }

@@ -171,7 +171,7 @@ fn a_finding_outlasts_edits_of_its_set_up() {
 #[test]
 fn a_finding_in_a_subclass_among_the_sources_outlasts_a_failing_set_up() {
     let subclass = "pragma solidity ^0.8.20; import '../Gate.sol';
-        contract Exposed is Gate { constructor(Key key_) Gate(key_) {} }";
+        contract Exposed is Gate { uint public spare; constructor(Key key_) Gate(key_) {} }";
     let test = GATE_TEST.replace("../src/Gate.sol", "./Exposed.sol").replace("new Gate", "new Exposed");
     let files = [("src/Gate.sol", GATE), ("src/test/Exposed.sol", subclass), ("src/test/Gate.t.sol", &test)];
     let stored = Stored::of(&files);

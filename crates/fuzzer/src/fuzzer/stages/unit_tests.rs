@@ -15,6 +15,9 @@ use std::{cmp::Reverse, collections::VecDeque};
 
 /// The basic blocks that a test gets at first. Most tests need fewer, and a longer one starts again after them. Heuristic.
 const FIRST_ATTEMPT: u64 = QUICK_BLOCKS / 32;
+/// Each attempt gets this many times the blocks of the last, so that a test of medium length does not wait for all long ones.
+/// Heuristic.
+const GROWTH: u64 = 6;
 
 pub(super) struct UnitTests {
     /// The next one is last.
@@ -53,7 +56,8 @@ impl UnitTests {
             return;
         }
         let last_of_priority = self.unrun.partition_point(|other| other.priority > attempt.priority);
-        self.unrun.insert(last_of_priority, Attempt { blocks: QUICK_BLOCKS, ..attempt });
+        let blocks = (attempt.blocks * GROWTH).min(QUICK_BLOCKS);
+        self.unrun.insert(last_of_priority, Attempt { blocks, ..attempt });
     }
 }
 
