@@ -174,9 +174,14 @@ fn a_finding_in_a_subclass_among_the_sources_outlasts_a_failing_set_up() {
         contract Exposed is Gate { uint public spare; constructor(Key key_) Gate(key_) {} }";
     let test = GATE_TEST.replace("../src/Gate.sol", "./Exposed.sol").replace("new Gate", "new Exposed");
     let files = [("src/Gate.sol", GATE), ("src/test/Exposed.sol", subclass), ("src/test/Gate.t.sol", &test)];
-    let stored = Stored::of(&files);
+    let stored = Stored(Project::files(&[&files[..], &[("foundry.toml", "")]].concat()));
+    // Only the base is selected.
+    let fuzz = "fuzz --workers=1 --seed=1 --executions=4000 --corpus=kept --contract=Gate";
+    let (code, text) = stored.run(fuzz);
+    assert_eq!(code, 1, "{text}");
     stored.write("src/test/Gate.t.sol", &test.replace("gate = ", "require(block.chainid == 0); gate = "));
-    stored.assert_restart(true, KEPT);
+    let (_, text) = stored.run(fuzz);
+    assert!(text.contains(KEPT), "{text}");
 }
 
 #[test]
