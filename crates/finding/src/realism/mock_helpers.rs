@@ -27,8 +27,7 @@ const STANDARD: &str = "approve transfer transferFrom safeTransferFrom safeBatch
 /// a seizure counts.
 pub(super) fn called(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> {
     let Finding { harness, sequence, violation, most, .. } = &case.finding;
-    let (file, name) = harness.build.qualified_name(harness.contract);
-    if *most >= Level::Information || oracles.products.support(file, name).is_some() {
+    if *most >= Level::Information || is_mock(harness, &oracles.products, harness.contract) {
         return None;
     }
     let MockCalls { seizing, mut steering } = MockCalls::of(&case.finding, &oracles.products);
@@ -46,22 +45,23 @@ pub(super) fn called(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> 
 /// the mocks', unless the author's own check fails.
 pub(super) fn only_mocks_run(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> {
     let Finding { harness, sequence, violation, most, .. } = &case.finding;
-    let is_mock = |contract: ContractId| {
-        let (file, name) = harness.build.qualified_name(contract);
-        oracles.products.support(file, name).is_some()
-    };
-    let last = sequence.transactions.last()?;
-    let ends_in_mock = harness.contract_of(last.call.target).is_some_and(is_mock);
-    if *most >= Level::Information || is_stated(violation.oracle) || is_mock(harness.contract) || !ends_in_mock {
+    let products = &oracles.products;
+    if *most >= Level::Information || is_stated(violation.oracle) || is_mock(harness, products, harness.contract) {
         return None;
     }
-    let has_mock = |account: Address| {
-        harness.calls.at(account).and_then(|instance| harness.contract_of(instance)).is_some_and(is_mock)
-    };
+    let is_mocked =
+        |instance: InstanceId| harness.contract_of(instance).is_some_and(|id| is_mock(harness, products, id));
+    let last = sequence.transactions.last().filter(|last| is_mocked(last.call.target))?;
+    let has_mock = |account: Address| harness.calls.at(account).is_some_and(is_mocked);
     let mut own_steps = case.transactions().iter().filter(|step| step.call.sender == last.sender);
     own_steps
         .all(|step| step.nodes.iter().all(|node| has_mock(node.code) || !step.after.has_code(node.code)))
         .then(|| Suspicion { assumption: Assumption::MockBalances, controls: Vec::new() })
+}
+
+fn is_mock(harness: &Harness, products: &Products, contract: ContractId) -> bool {
+    let (file, name) = harness.build.qualified_name(contract);
+    products.support(file, name).is_some()
 }
 
 /// The calls of mocks' helpers in a finding, as indices into its transactions.
@@ -157,15 +157,11 @@ enum MockFunction {
 
 fn mock_function(harness: &Harness, products: &Products, call: &Transaction) -> Option<MockFunction> {
     let (build, function) = (&harness.build, harness.calls.function(call.call));
-    let is_mock = |id: ContractId| {
-        let (file, name) = build.qualified_name(id);
-        products.support(file, name).is_some()
-    };
     let is_in_interface = |id: ContractId| {
         let contract = build.contract(id);
         let mut declared = contract.abi.function(&function.name).into_iter().flatten();
         contract.kind == ContractKind::Interface
-            && !is_mock(id)
+            && !is_mock(harness, products, id)
             && declared.any(|it| Some(it.selector().0) == function.selector)
     };
     let Some(callee) = harness.contract_of(call.call.target).filter(|_| call.call.target != InstanceId::MAIN) else {
@@ -179,7 +175,7 @@ fn mock_function(harness: &Harness, products: &Products, call: &Transaction) -> 
             products.support(&source.name, source.ast.contract_at(span).map_or("", |node| &node.name)).is_some()
         })
     };
-    let is_of_mock = is_mock(callee)
+    let is_of_mock = is_mock(harness, products, callee)
         && function.selector.is_some()
         && HarnessKind::of(build, callee) == HarnessKind::Contract
         && is_declared_by_mock();
