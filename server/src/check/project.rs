@@ -31,8 +31,8 @@ use std::{
 
 /// The longest that the default work may take. Heuristic.
 const MAX_TIME: Duration = Duration::from_secs(120);
-/// The transactions without new coverage after which a contract is done. Heuristic.
-const QUIET_AFTER: u64 = 100_000;
+/// The coverage plateau of a check is this many times shorter than that of `fuzz`. Heuristic.
+const PLATEAU_DIVISOR: u64 = 10;
 /// Any JSON reader represents a seed with this many hexadecimal digits exactly.
 const SEED_DIGITS: usize = 12;
 
@@ -184,7 +184,7 @@ impl ProjectCheck<'_> {
             // With a budget, all contracts start together, however long their planning takes.
             executions: Some(u64::MAX),
             until_quiet: self.arguments.seconds.is_none(),
-            quiet_after: QUIET_AFTER,
+            quiet_after: Options::default().quiet_after.div_ceil(PLATEAU_DIVISOR),
             contracts: contracts
                 .iter()
                 .map(|id| build.shown_name(*id))

@@ -40,8 +40,8 @@ pub mod tools;
 use std::{collections::BTreeMap, ffi::OsString, process::Command};
 
 /// Transactions without new coverage after which a contract idles; the editor takes a quarter. Heuristic: a
-/// twenty-fifth of the default, which is sized for real projects.
-pub const QUIET_AFTER: u64 = 40_000;
+/// fiftieth of the default, which is sized for real projects.
+pub const QUIET_AFTER: u64 = 20_000;
 
 /// Asserts that a JSON report is of a run that fuzzed a contract without an internal error. Only then does the absence
 /// of a finding mean anything.
