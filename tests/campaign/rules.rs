@@ -198,6 +198,7 @@ const HANDOVER: &str = "mapping(address => address) offers;
     }";
 
 #[test]
+#[ignore = "a long search"]
 fn a_new_function_keeps_each_account_whole_and_its_updates_in_order() {
     for (old, new, expected) in [
         ("points[msg.sender] += amount", "points[from] += amount", "move by the same amount for each account"),

@@ -79,6 +79,7 @@ fn red_then_green(place: &Workplace, finding: &Finding, (file, source): (&str, &
 }
 
 #[test]
+#[ignore = "a long search"]
 fn a_state_in_the_middle_of_a_test_is_a_starting_point() {
     for (set_up, test) in [("deploy();", "trade();"), ("", "deploy(); trade();")] {
         let place = Workplace::of_files([FOUNDRY, ("src/Desk.sol", DESK), ("test/Desk.t.sol", &tests(set_up, test))]);

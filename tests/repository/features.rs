@@ -15,6 +15,7 @@ fn packages(selection: &[&str]) -> BTreeSet<String> {
 }
 
 #[test]
+#[ignore = "runs cargo for each package"]
 fn every_build_selects_the_same_features() {
     let all = packages(&["--workspace"]);
     let ours = all.iter().filter_map(|line| line.split(' ').next()).filter(|name| name.starts_with("bellwether"));

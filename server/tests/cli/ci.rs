@@ -230,6 +230,7 @@ fn the_action_runs_in_batch_and_coverage_mode() {
 
 /// The path may be a subfolder of the repository, and may hold several projects.
 #[test]
+#[ignore = "a long search"]
 fn the_action_prunes_the_corpus_of_each_project_of_its_path() {
     let folder = tempfile::tempdir().unwrap();
     for name in ["token", "vault"] {

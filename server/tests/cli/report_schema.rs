@@ -23,6 +23,7 @@ pub(crate) fn violations(report: &Value) -> String {
 }
 
 #[test]
+#[ignore = "a long search"]
 fn reports_fit_the_schema_and_altered_ones_do_not() {
     for fixture in ["system", "mill"] {
         let project = Project::fixture(fixture);

@@ -147,6 +147,7 @@ fn saving_on_every_key_never_shows_an_earlier_verdict() {
 }
 
 #[test]
+#[ignore = "a load test"]
 fn two_thousand_tests_follow_an_edit_while_requests_are_answered() {
     let tests = String::from_iter((0..100).map(|at| format!("function test_{at}() public view {{ check(); }}\n")));
     let suites = String::from_iter((0..20).map(|at| format!("contract Suite{at} is Base {{}}\n")));

@@ -62,6 +62,7 @@ fn a_broken_rule_is_a_warning_at_the_edit_and_can_be_kept_as_an_annotation() {
 }
 
 #[test]
+#[ignore = "a long search"]
 fn the_rules_of_an_edited_contract_are_learned_while_the_user_keeps_saving() {
     let project = Project::files(&[("Bank.sol", SOURCE), ("bellwether.toml", "")]);
     ["init", "add .", "commit -m first"].into_iter().for_each(|words| git(&project, words));

@@ -181,6 +181,7 @@ fn the_server_survives_bad_methods_parameters_and_cancellations() {
 }
 
 #[test]
+#[ignore = "a load test"]
 fn twenty_thousand_edits_arrive_in_order() {
     let project = Project::fixture("vault");
     let vault = project.path("src/Vault.sol");

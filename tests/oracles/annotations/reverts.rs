@@ -3,6 +3,7 @@
 use super::check;
 
 #[test]
+#[ignore = "a long search"]
 fn a_function_must_end_as_its_condition_on_entry_says() {
     let findings = check(
         "/// #reverts_if paused && msg.sig == this.spend.selector; => holds

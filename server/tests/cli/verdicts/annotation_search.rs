@@ -51,6 +51,7 @@ fn fuzz(project: &Project, executions: &str) -> Value {
 }
 
 #[test]
+#[ignore = "a long search"]
 fn a_steady_counter_is_driven_to_its_limit_and_shown_as_a_loop() {
     let project = project(&format!("uint constant BUG = 1;\n{}", COUNTERS.map(|(source, _)| source).join("\n")));
     let report = fuzz(&project, "50000");

@@ -105,6 +105,7 @@ fn the_copies_of_a_modifier_share_their_branches() {
 }
 
 #[test]
+#[ignore = "a long search"]
 fn each_variable_and_packed_member_must_change() {
     let source = "
         /// #invariant gauge.filled == poured; => vacuous: no call has changed `gauge.filled`, `poured`

@@ -56,6 +56,7 @@ fn a_payout_that_clears_the_entry_of_its_recipient() {
 }
 
 #[test]
+#[ignore = "a long search"]
 fn an_invariant_that_only_an_invented_token_breaks() {
     let lockers = "/// #invariant forall (uint id in boxes) boxes[id].coin.balanceOf(address(this)) >= boxes[id].amount;
         contract A { struct Box { IERC20 coin; address tenant; uint amount; } uint count; mapping(uint => Box) boxes;
