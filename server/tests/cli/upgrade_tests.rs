@@ -100,7 +100,7 @@ fn an_old_version_for_another_compiler_is_bytecode() {
     let repository = faulty_upgrade();
     let new = read(&repository, "src/A.sol");
     repository.git("checkout --quiet -- src");
-    repository.edit("src/A.sol", "^0.8.20", "0.8.24");
+    repository.edit("src/A.sol", "^0.8.20", "0.8.20");
     repository.commit("");
     repository.0.write("src/A.sol", &new.replace("^0.8.20", "^0.8.30"));
     assert!(write_test(&repository).contains("BankOld.creationCode()"));
