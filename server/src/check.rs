@@ -16,9 +16,13 @@ mod unseen;
 
 pub(crate) use arguments::Arguments;
 
-use crate::output::{self, Format};
+use crate::{
+    output::{self, Format},
+    reported_changes::ReportedChanges,
+};
 use anyhow::Result;
-use std::process::ExitCode;
+use clap::{Args, Command, FromArgMatches};
+use std::{ffi::OsStr, path::Path, process::ExitCode};
 use subject::Subject;
 
 /// Runs the command.
@@ -38,4 +42,14 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         () if result.report.nothing_ran() && !result.has_edits => 2,
         () => 0,
     }))
+}
+
+/// The changes that `bellwether check FILE` would print.
+pub(crate) fn changes_in(file: &Path) -> Result<ReportedChanges> {
+    let words = [OsStr::new("check"), OsStr::new("--"), file.as_os_str()];
+    let matches = Arguments::augment_args(Command::new("check")).try_get_matches_from(words)?;
+    let arguments = Arguments::from_arg_matches(&matches)?;
+    let subjects = Subject::all(&arguments)?;
+    let result = project::check_all(&arguments, &subjects)?;
+    Ok(subjects.first().map(|subject| ReportedChanges::of_check(&result, &subject.name)).unwrap_or_default())
 }

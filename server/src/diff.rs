@@ -4,6 +4,7 @@ use crate::{
     baseline::{self, Baseline, first_error_on_disk, without_via_ir},
     deadline::Deadline,
     output,
+    reported_changes::ReportedChanges,
     roots::{given_file, project_name},
     run_setup::RunSetup,
     search_arguments::SearchArguments,
@@ -104,6 +105,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     }
     let lacks_base = report.edits.is_empty() && before.is_some_and(|before| !before.failed.is_empty());
 
+    ReportedChanges::of_diff(&report).keep(project);
     let name = project_name(&arguments.path, project);
     let output = DiffOutput::new(&report, &name, &base, seed);
     let text = match arguments.format {

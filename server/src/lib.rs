@@ -19,6 +19,7 @@ mod mutate;
 mod output;
 mod record;
 mod replay;
+mod reported_changes;
 mod reported_findings;
 mod repository;
 mod roots;

@@ -5,7 +5,10 @@ use bellwether_campaign::Campaign;
 use bellwether_diff::{Change, ChangeKind, Version};
 use bellwether_fuzzer::{Event, Options};
 use bellwether_rules::{RuleSet, learn};
-use bellwether_source::compile::{Build, ContractId};
+use bellwether_source::{
+    compile::{Build, ContractId},
+    project::Level,
+};
 use std::sync::{Arc, LazyLock};
 
 const STAKING: &str = "pragma solidity ^0.8.20;
@@ -153,8 +156,42 @@ fn a_new_function_is_bound_by_the_rules() {
         ("function bump() external { rate++; }", "`bump` breaks the rule that only `admin` can"),
     ] {
         let messages = BASE.messages(&[(NEW, function)]);
-        assert!(matches!(&messages[..], [only] if only.starts_with(expected)), "{expected}: {messages:?}");
+        assert!(messages[0].starts_with(expected), "{expected}: {messages:?}");
     }
+}
+
+#[test]
+fn each_broken_rule_of_a_function_is_one_change() {
+    let edits =
+        [("totalStaked -= amount; delete", "delete"), ("delete since[msg.sender];", ""), ("require(!paused);", "")];
+    let names = Vec::from_iter(BASE.breaches(&edits).1.into_iter().map(|change| change.name.clone()));
+    assert_eq!(names, ["exit/sum-staked-totalStaked", "exit/lock-paused", "exit/zero-together-since-staked"]);
+}
+
+#[test]
+fn a_lock_that_a_new_function_names_is_only_a_hint() {
+    let leave = "function leave() external { CHECK uint amount = staked[msg.sender];
+        totalStaked -= amount; delete staked[msg.sender]; delete since[msg.sender]; payable(msg.sender).transfer(amount); }";
+    for (check, level) in [("require(paused);", Level::Hint), ("", Level::Warning)] {
+        let (_sandbox, changes) = BASE.breaches(&[(NEW, &leave.replace("CHECK", check))]);
+        assert_eq!(Vec::from_iter(changes.iter().map(|it| (&*it.name, it.level))), [("leave/lock-paused", level)]);
+    }
+}
+
+#[test]
+fn only_the_edit_that_breaks_a_rule_is_marked() {
+    let base = Base::of(
+        &STAKING
+            .replace("totalStaked -= amount; delete", "debit(amount); delete")
+            .replace(NEW, "function debit(uint amount) internal {\ntotalStaked -= amount;\n}"),
+    );
+    let edits = [
+        ("\ntotalStaked -= amount;", "\ntotalStaked -= amount / 2;"),
+        ("require(!paused);", "require(!paused, 'paused');"),
+    ];
+    let (_sandbox, campaign) = base.checked(&edits);
+    let marked = campaign.diff_report().edits.into_iter().filter(|edit| edit.changes.iter().any(|it| it.fails_check()));
+    assert_eq!(Vec::from_iter(marked.map(|edit| edit.edit.name())), ["Staking.debit"]);
 }
 
 /// No function raises `index`, so no rewards ever flow.

@@ -1,17 +1,19 @@
 //! A [`Breach`] is a function that breaks a learned rule. It becomes a [`Change`] after a replay from a fresh deployment, unless the
-//! same calls also break the rule on the baseline.
+//! same calls also break the rule on the baseline, or the edit is a fix.
 
 use super::{
     builds::BuildPair,
     change::{BrokenRule, Change, ChangeKind},
     confirm::{Group, new_change},
     edits::EditId,
+    fixes::restores_simpler_rule,
     rules::{ContractRules, RuleId},
 };
 use bellwether_evm::evm::{Snapshot, Status};
 use bellwether_finding::Assertion;
 use bellwether_oracle::experiment::Law;
 use bellwether_rules::{Cells, ObservedCall, Reader, Rule};
+use bellwether_source::project::Level;
 use bellwether_world::{
     harness::Harness,
     input::{CallId, Sequence, Transaction},
@@ -53,7 +55,8 @@ enum OnBaseline {
         /// The update that the last call makes only here.
         update: Option<Box<Law>>,
     },
-    Broken,
+    /// The calls break the rule there too, or keep it only because of a bug that the edit fixes.
+    Refuted,
     /// It does not deploy, or its last call does not make the update that the rule asks of one function.
     NotComparable,
 }
@@ -75,19 +78,20 @@ impl Replayer<'_> {
     }
 
     /// The change, if the sequence breaks the rule on the current build alone. A rule that it breaks on both is refuted.
-    pub(super) fn confirm(&mut self, breach: Breach, sequence: &Sequence) -> Option<(Group, Change)> {
+    pub(super) fn confirm(&mut self, breach: Breach, sequence: &Sequence) -> Option<Change> {
         if !breach.admits(self, sequence) {
             return None;
         }
         let Self { builds, harness, rules, .. } = *self;
         let [_, rule] = &rules.rules[breach.rule];
-        let (edits, values, mut assertions) = self.on_current_build(breach, sequence, |reader, broken| {
+        let (broken, values, mut assertions) = self.on_current_build(breach, sequence, |reader, broken| {
             let values = rule.describe(reader, &broken.call);
-            (broken.edits, values, assertions(rule, reader, &broken.call, &broken.state, harness))
+            let assertions = assertions(rule, reader, &broken.call, &broken.state, harness);
+            (broken, values, assertions)
         })?;
-        let (old_values, update) = match self.on_baseline(breach, sequence) {
+        let (old_values, update) = match self.on_baseline(breach, sequence, &broken.call) {
             OnBaseline::Kept { values, update } => (values, update),
-            OnBaseline::Broken => {
+            OnBaseline::Refuted => {
                 self.rules.refute(breach.rule);
                 return None;
             }
@@ -109,22 +113,33 @@ impl Replayer<'_> {
         };
 
         let function = last.map_or("constructor", |last| &harness.calls.function(last.call).name).to_owned();
-        let group = Group { edit: *edits.first()?, kind: ChangeKind::BrokenRule, function: Some(function.clone()) };
+        let edit = builds.culprit(&broken.edits, &rule.variables(terms))?;
+        let group = Group { edit, kind: ChangeKind::BrokenRule, function: Some(function.clone()) };
         let text = rule.text(terms);
         let message = match rule.own_update(terms) {
             Some(variable) => format!("`{function}` no longer updates `{variable}`, as it did at {}", rules.base),
             None => format!("`{function}` breaks {text}, which held at {}", rules.base),
         };
-        let change = Change {
+        let name = &rules.names[breach.rule];
+        let change = new_change(builds, harness, &group, name, sequence, sequence.len() - 1);
+        let is_likely_intended = is_new && rule.is_lock_named_by(&broken.call, &builds.build, terms);
+        Some(Change {
+            id: format!("{}:{name}", change.id),
+            level: if is_likely_intended { Level::Hint } else { change.level },
             message,
-            rule: Some(BrokenRule { text, annotation: rule.annotation(terms), id: breach.rule }),
+            rule: Some(BrokenRule {
+                id: breach.rule,
+                form: rule.form(),
+                is_about_access: rule.is_about_access(),
+                text,
+                annotation: rule.annotation(terms),
+            }),
             after: values,
-            edits,
+            edits: vec![edit],
             before,
             assertions,
-            ..new_change(builds, harness, &group, sequence, sequence.len() - 1)
-        };
-        Some((group, change))
+            ..change
+        })
     }
 
     /// Calls `describe` if the last call breaks the rule.
@@ -154,7 +169,7 @@ impl Replayer<'_> {
         });
         self.charge(&reader);
         let (mut calls, state) = replayed?;
-        let last = calls.pop().flatten().filter(|last| rule.is_broken_by(last))?;
+        let last = calls.pop().flatten().filter(|last| rules.broken_by(last).contains(&breach.rule))?;
         if rule.is_about_access() && has_consent(builds, harness, sequence, &last) {
             return None;
         }
@@ -169,7 +184,8 @@ impl Replayer<'_> {
         Some(describe(&mut reader, Broken { edits, call: last, state }))
     }
 
-    fn on_baseline(&mut self, breach: Breach, sequence: &Sequence) -> OnBaseline {
+    /// `breaking` is the last call on the current build.
+    fn on_baseline(&mut self, breach: Breach, sequence: &Sequence, breaking: &ObservedCall) -> OnBaseline {
         let Self { builds, harness, rules, .. } = *self;
         let [rule, _] = &rules.rules[breach.rule];
         let mut cells = Cells::default();
@@ -181,9 +197,12 @@ impl Replayer<'_> {
         self.charge(&reader);
         let Some((mut calls, _)) = replayed else { return OnBaseline::NotComparable };
         if calls.iter().flatten().any(|call| rule.is_broken_by(call)) {
-            return OnBaseline::Broken;
+            return OnBaseline::Refuted;
         }
         let last = calls.pop().flatten();
+        if last.as_ref().is_some_and(|last| restores_simpler_rule(rules, breach.rule, [last, breaking])) {
+            return OnBaseline::Refuted;
+        }
         // The effects of one function often coincide by chance, so only an update that these very calls have lost counts.
         if rule.own_update(&rules.terms[0]).is_some() && !last.as_ref().is_some_and(|last| rule.is_kept_by(last)) {
             return OnBaseline::NotComparable;

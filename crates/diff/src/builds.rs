@@ -1,6 +1,7 @@
 //! A [`BuildPair`] is the current build and its baseline: the edits between them, and the code that belongs to each edit.
 
 use super::{
+    acceptance::Acceptances,
     conditions::Conditions,
     constants,
     edits::{Edit, EditId, Edits, is_in},
@@ -65,6 +66,7 @@ pub(super) struct BuildPair {
     programs: Arc<Programs>,
     pub(super) edits: Vec<Edit>,
     pub(super) baseline: Arc<Substitution>,
+    pub(super) acceptances: Arc<Acceptances>,
     pub(super) conditions: Conditions,
     /// The lines that have code.
     pub(super) reachable: Reached,
@@ -83,6 +85,7 @@ impl BuildPair {
                 .list
                 .retain(|edit| !edit.function.is_empty() && edit.place.0 == source && edit.place.1.contains(span));
         }
+        let acceptances = Arc::new(Acceptances::between_builds(&before, &build));
         let switch = mutant.map(|mutant| mutant.switch);
         let baseline = Arc::new(Substitution { switch, ..Substitution::new(before, &build, &programs, &edits) });
         let (edits, lines, mut code) = (edits.list, Lines::of(&build, &programs), BTreeMap::new());
@@ -123,7 +126,7 @@ impl BuildPair {
         let contracts = Vec::from_iter(baseline.contracts.iter().map(|(id, replaced)| [replaced.old_id, *id]));
         let conditions =
             Conditions::new([(&*baseline.build, &*baseline.programs), (&*build, &*programs)], &contracts, &edits);
-        Self { build, programs, edits, baseline, conditions, reachable, code }
+        Self { build, programs, edits, baseline, acceptances, conditions, reachable, code }
     }
 
     /// The edits in the code of a world.
@@ -177,6 +180,12 @@ impl BuildPair {
         let edits = self.touched(blocks, &mut reached);
         let used = BTreeSet::from_iter(reached.uses.iter().map(|(edit, _)| *edit));
         edits.into_iter().partition(|edit| !self.edits[*edit].function.is_empty() || used.contains(edit))
+    }
+
+    /// The one edit to blame for a rule about these variables: the first whose changed lines name one, or else the first.
+    pub(super) fn culprit(&self, suspects: &[EditId], variables: &[&str]) -> Option<EditId> {
+        let names_variable = |id: &&EditId| self.edits[**id].changes_line_with(variables, &self.baseline.build);
+        suspects.iter().find(names_variable).or(suspects.first()).copied()
     }
 
     pub(super) fn is_edited_function(&self, (source, span): SourceRange) -> bool {

@@ -77,8 +77,12 @@ pub struct Change {
     pub kind: ChangeKind,
     /// A warning or a hint.
     pub level: Level,
-    /// The reason given by the suppression that lowers the change to a hint, if any.
+    /// The reason given by the comment that accepts the change and lowers it to a hint, if any.
     pub ignored: Option<String>,
+    /// The name by which a comment accepts it: `take/sum-held-total`.
+    pub name: String,
+    /// For a call that now reverts, the name by which a comment accepts that all calls of the function do. `None` if one does.
+    pub name_if_always_reverts: Option<String>,
     /// The first edited function that the call runs.
     pub edit: Edit,
     /// The contract that is called.
@@ -108,6 +112,8 @@ pub struct Change {
 #[derive(Debug, Clone)]
 pub(super) struct BrokenRule {
     pub(super) id: RuleId,
+    pub(super) form: &'static str,
+    pub(super) is_about_access: bool,
     pub(super) text: String,
     pub(super) annotation: Option<String>,
 }
@@ -117,6 +123,11 @@ impl Change {
     #[doc(hidden)]
     pub fn fails_check(&self) -> bool {
         self.kind <= ChangeKind::AccessOpened && self.level <= Level::Warning
+    }
+
+    /// The form of the rule that it breaks, if it breaks one.
+    pub fn rule_form(&self) -> Option<&'static str> {
+        self.rule.as_ref().map(|rule| rule.form)
     }
 
     /// The words before its message in a summary. A broken rule needs none.

@@ -1,6 +1,7 @@
 //! Turns a difference that the search saw into a [`Change`], by a replay from a fresh deployment of each build.
 
 use super::{
+    acceptance::{ALWAYS_REVERTS, Declaration},
     builds::BuildPair,
     cause::differing_call,
     change::{Change, ChangeKind},
@@ -9,7 +10,7 @@ use super::{
     lockstep::{Lockstep, PairedCall, Prefixes},
     risk,
 };
-use bellwether_finding::{BEHAVIOUR, ignored_at, summarise};
+use bellwether_finding::summarise;
 use bellwether_source::project::Level;
 use bellwether_world::{
     harness::{Action, Harness, HarnessKind},
@@ -104,7 +105,7 @@ pub(super) fn confirm(lockstep: &mut Lockstep<'_>, group: &Group, sequence: &Seq
     let because = cause.as_ref().map(|[_, now]| format!(", because `{}`", now.replace('`', "'"))).unwrap_or_default();
     described.extend(cause.map(|sides| sides.map(|line| vec![line])));
     let [before, after] = [0, 1].map(|side| described.iter().flat_map(|it| it[side].clone()).collect::<Vec<_>>());
-    let change = new_change(lockstep.builds, harness, group, sequence, at);
+    let change = new_change(lockstep.builds, harness, group, group.kind.name(), sequence, at);
     let difference = message(group.kind, before.first()?, after.first()?)?;
     Some(Change {
         message: format!("`{}` {difference}{because}", change.function),
@@ -116,17 +117,34 @@ pub(super) fn confirm(lockstep: &mut Lockstep<'_>, group: &Group, sequence: &Seq
     })
 }
 
-/// The change that step number `at` of a sequence shows, without the behaviour of either build.
+/// The change that step number `at` of a sequence shows, without the behaviour of either build. `what` is its kind, or the name
+/// of the rule that it breaks.
 pub(super) fn new_change(
     builds: &BuildPair,
     harness: &Arc<Harness>,
     group: &Group,
+    what: &str,
     sequence: &Sequence,
     at: usize,
 ) -> Change {
     let (instance, function) = callee(harness, action(sequence, at));
     let edit = builds.edits[group.edit].clone();
-    let ignored = ignored_at(&edit.source, edit.changed, BEHAVIOUR);
+    let declaration = Declaration::name_at(&edit.source.text, edit.place.1.start);
+    let name_of = |what: &str| match &group.function {
+        None => format!("{declaration}/{what}-in-tests"),
+        // One function stands for all that an edit makes break a rule.
+        Some(called) if *called == edit.function || group.kind == ChangeKind::BrokenRule => {
+            format!("{declaration}/{what}")
+        }
+        Some(called) => format!("{declaration}/{what}-{called}"),
+    };
+    let lines = [edit.line(), *edit.extent().start()];
+    let reason = |name: &str| builds.acceptances.reason(&edit.source.path, name, lines).map(str::to_owned);
+    let name = name_of(what);
+    let always_reverts = (group.kind == ChangeKind::NowReverts).then(|| name_of(ALWAYS_REVERTS));
+    let retired = always_reverts.as_deref().and_then(reason);
+    let name_if_always_reverts = if retired.is_some() { None } else { always_reverts };
+    let ignored = retired.or_else(|| reason(&name));
     // A wrapper has no access control.
     let is_risky = group.kind <= ChangeKind::AssetGain && !harness.build.is_wrapper(harness.contract);
     Change {
@@ -139,6 +157,8 @@ pub(super) fn new_change(
         harness: harness.clone(),
         is_indirect: group.function.is_none(),
         ignored,
+        name,
+        name_if_always_reverts,
         edit,
         function,
         message: String::new(),

@@ -2,10 +2,11 @@
 
 use bellwether_evm::code::Program;
 use bellwether_source::compile::{Build, Contract, Node, NodeKind, Source, SourceId, SourceRange, Span, wrapped_file};
-use bellwether_syntax::tokens::without_comments;
+use bellwether_syntax::tokens::{find_word, without_comments};
 use imara_diff::{Algorithm, Diff, InternedInput};
 use std::{
     collections::{BTreeMap, BTreeSet},
+    ops::RangeInclusive,
     path::PathBuf,
     sync::Arc,
 };
@@ -49,6 +50,31 @@ impl Edit {
     /// The first changed line, 1-based.
     pub fn line(&self) -> u32 {
         self.source.lines.line(self.changed.start)
+    }
+
+    /// The lines of the edited function, or of the contract or file whose declarations are edited.
+    pub fn extent(&self) -> RangeInclusive<u32> {
+        self.source.lines.line(self.place.1.start)..=self.source.lines.line(self.place.1.end)
+    }
+
+    /// Whether another version of its file has the same code for it.
+    pub fn is_same_in(&self, text: &str) -> bool {
+        let code = without_comments(text);
+        let parts = match self.function.is_empty() {
+            true => declaration_parts(&self.source, &self.contract, self.place.1),
+            false => vec![self.place.1.text(&self.source.text)],
+        };
+        parts.into_iter().all(|part| code.contains(&without_comments(part)))
+    }
+
+    /// Whether a line that it adds or removes has one of these identifiers.
+    pub(super) fn changes_line_with(&self, identifiers: &[&str], before: &Build) -> bool {
+        let has_identifier = |source: &Source, lines: &[u32]| {
+            let mut code = lines.iter().filter_map(|line| source.code_on(*line)).map(|span| span.text(&source.text));
+            code.any(|code| identifiers.iter().any(|identifier| find_word(code, identifier).is_some()))
+        };
+        has_identifier(&self.source, &self.lines)
+            || self.before.is_some_and(|(source, _)| has_identifier(before.source(source), &self.removed))
     }
 
     /// Stands for the unknown edits of a file that does not compile in the baseline.
@@ -229,14 +255,20 @@ fn scopes(source: &Source) -> impl Iterator<Item = (&str, Span)> {
 
 /// The code of a scope without its functions and contracts.
 fn declarations(source: &Source, name: &str, scope: Span) -> String {
+    without_comments(&declaration_parts(source, name, scope).concat())
+}
+
+/// The texts between the functions and contracts of a scope.
+fn declaration_parts<'a>(source: &'a Source, name: &str, scope: Span) -> Vec<&'a str> {
     let contracts = scopes(source).filter(|(inner, _)| name.is_empty() && !inner.is_empty()).map(|(_, span)| span);
     let inner = functions(source).filter(|(of, _)| *of == name).map(|(_, node)| node.span).chain(contracts);
-    let (mut text, mut at) = (String::new(), scope.start);
+    let mut parts = Vec::new();
+    let mut at = scope.start;
     for span in inner.collect::<BTreeSet<Span>>().into_iter().chain([Span::new(scope.end, scope.end)]) {
-        text += source.text.get(at as usize..span.start as usize).unwrap_or_default();
+        parts.push(source.text.get(at as usize..span.start as usize).unwrap_or_default());
         at = span.end;
     }
-    without_comments(&text)
+    parts
 }
 
 /// The lines of `after` that are new or follow a deletion. Its first line has the number `first`.

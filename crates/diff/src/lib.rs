@@ -5,6 +5,7 @@
 //!
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
+mod acceptance;
 mod boundary;
 mod breach;
 mod builds;
@@ -17,6 +18,7 @@ mod distinction;
 mod edits;
 mod effects;
 mod evidence;
+mod fixes;
 mod lockstep;
 mod needs;
 mod old_failure;
@@ -33,6 +35,7 @@ mod substitution;
 mod tally;
 mod verdict;
 
+pub use acceptance::{Acceptance, Acceptances, Declaration, StaleAcceptance};
 pub use builds::SelectedMutant;
 pub use change::{Change, ChangeKind, Version};
 pub use distinction::{Distinction, Starts, distinguish};

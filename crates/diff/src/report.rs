@@ -1,6 +1,7 @@
 //! A [`Diff`] collects the search results of all worlds. A [`DiffReport`] is a snapshot of those results.
 
 use super::{
+    acceptance::Acceptances,
     builds::{BuildPair, SelectedMutant},
     change::{Change, ChangeKind},
     confirm::Group,
@@ -14,16 +15,16 @@ use super::{
 use bellwether_evm::code::Programs;
 use bellwether_oracle::witness::{Checked, Skip};
 use bellwether_rules::RuleSet;
-use bellwether_source::compile::{Build, ContractId, Severity, SourceId, wrapped_file};
+use bellwether_source::{
+    compile::{Build, ContractId, Severity, SourceId, wrapped_file},
+    project::Level,
+};
 use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{Transaction, print::counted},
 };
 use parking_lot::{Mutex, MutexGuard};
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 /// The maximum number of groups per edit and kind: a library function may have hundreds of callers.
 const MAX_GROUPS: usize = 6;
@@ -32,12 +33,15 @@ const MAX_GROUPS: usize = 6;
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct DiffReport {
-    /// One example for each function and kind: risky changes first, then those with ordinary calls, each by seriousness.
+    /// One example for each function and kind, and for each broken rule: warnings first, then those with ordinary calls, each by
+    /// seriousness.
     pub changes: Vec<Arc<Change>>,
     /// Every edit.
     pub edits: Vec<EditReport>,
     /// Notes on the code and calls that were left out of the comparison.
     pub not_compared: Vec<String>,
+    /// The comments that accept changes.
+    pub acceptances: Arc<Acceptances>,
     /// The part of `not_compared` that both builds have. Each label is a noun to count by: `file`.
     pub(crate) skipped: Vec<Skip>,
 }
@@ -48,6 +52,16 @@ impl DiffReport {
         if !self.skipped.contains(&skip) {
             self.not_compared.push(skip.to_string());
             self.skipped.push(skip);
+        }
+    }
+
+    /// Marks the hints of some edits as accepted. Their warnings stay.
+    pub fn accept_hints(&mut self, is_accepted: impl Fn(&Edit) -> bool, reason: &str) {
+        let all = self.changes.iter_mut().chain(self.edits.iter_mut().flat_map(|edit| &mut edit.changes));
+        for change in all.filter(|change| change.level == Level::Hint && change.ignored.is_none()) {
+            if is_accepted(&change.edit) {
+                Arc::make_mut(change).ignored = Some(reason.to_owned());
+            }
         }
     }
 
@@ -87,6 +101,11 @@ impl EditReport {
     /// The summary, with the remedy if there is one.
     pub fn explanation(&self) -> String {
         self.remedy().map_or_else(|| self.summary.clone(), |remedy| format!("{}; {remedy}", self.summary))
+    }
+
+    /// The changes that the user has not accepted.
+    pub fn open_changes(&self) -> impl Iterator<Item = &Change> {
+        self.changes.iter().map(Arc::as_ref).filter(|change| change.ignored.is_none())
     }
 
     /// Whether the code is new, so that the baseline has nothing to compare it with.
@@ -140,6 +159,8 @@ pub struct Diff {
 #[derive(Default)]
 struct Found {
     changes: BTreeMap<Group, Arc<Change>>,
+    /// The broken rules, by their edit and name.
+    breaches: BTreeMap<(EditId, String), Arc<Change>>,
     tally: Tally,
     rules: BTreeMap<ContractId, Arc<ContractRules>>,
     /// The broken rules of the comparison that this one has replaced.
@@ -147,7 +168,25 @@ struct Found {
 }
 
 impl Found {
-    /// Whether a change breaks a rule that has since been broken on the baseline too.
+    /// Whether a broken rule has no example yet, or only one that is a hint while this one is a warning.
+    fn wants_breach(&self, change: &Change) -> bool {
+        let known = self.breaches.get(&(change.edits[0], change.name.clone()));
+        known.is_none_or(|known| self.is_refuted(known) || change.level < known.level)
+    }
+
+    /// Whether the opened access to a function says all that a change says.
+    fn is_implied(&self, change: &Change) -> bool {
+        let follows_from_access = matches!(change.kind, ChangeKind::NowSucceeds | ChangeKind::AssetGain)
+            || change.rule.as_ref().is_some_and(|rule| rule.is_about_access);
+        let opens_access = |(group, opened): (&Group, &Arc<Change>)| {
+            group.kind == ChangeKind::AccessOpened
+                && opened.function == change.function
+                && change.edits.iter().any(|edit| opened.edits.contains(edit))
+        };
+        follows_from_access && self.changes.iter().any(opens_access)
+    }
+
+    /// Whether a change breaks a rule that has since been refuted.
     fn is_refuted(&self, change: &Change) -> bool {
         change.rule.as_ref().is_some_and(|rule| self.rules[&change.harness.contract].is_refuted(rule.id))
     }
@@ -220,7 +259,7 @@ impl Diff {
     /// The changes whose calls may break a rule.
     pub(super) fn examples(&self) -> Vec<Arc<Change>> {
         let found = self.found();
-        found.earlier_breaches.iter().chain(found.changes.values()).cloned().collect()
+        found.earlier_breaches.iter().chain(found.changes.values()).chain(found.breaches.values()).cloned().collect()
     }
 
     fn found(&self) -> MutexGuard<'_, Found> {
@@ -230,20 +269,21 @@ impl Diff {
     /// Whether a group needs an example, or its current example is less realistic than `transactions`.
     pub(super) fn wants(&self, group: &Group, transactions: &[Transaction]) -> bool {
         let changes = &self.found().changes;
-        let mut of_edit = changes.keys().filter(|known| known.edit == group.edit);
+        let mut of_edit = changes.iter().filter(|(known, _)| known.edit == group.edit);
         match (&group.function, changes.get(group)) {
             (None, _) => of_edit.next().is_none(),
             (Some(_), Some(known)) => !is_ordinary(&known.sequence.transactions) && is_ordinary(transactions),
-            (Some(_), None) => of_edit.filter(|it| it.kind == group.kind).count() < MAX_GROUPS,
+            // Accepted changes must not keep others out.
+            (Some(_), None) => {
+                of_edit.filter(|(_, known)| known.kind == group.kind && known.ignored.is_none()).count() < MAX_GROUPS
+            }
         }
     }
 
     pub(super) fn publish(&self, group: Group, change: Change) {
         let mut found = self.found();
         let is_better = |known: &Arc<Change>| {
-            is_ordinary(&known.sequence.transactions)
-                && !is_ordinary(&change.sequence.transactions)
-                && !found.is_refuted(known)
+            is_ordinary(&known.sequence.transactions) && !is_ordinary(&change.sequence.transactions)
         };
         if found.changes.get(&group).is_some_and(is_better) {
             return;
@@ -253,38 +293,52 @@ impl Diff {
         (self.on_change)();
     }
 
+    pub(super) fn wants_breach(&self, change: &Change) -> bool {
+        self.found().wants_breach(change)
+    }
+
+    /// One function stands for all that an edit makes break the same rule.
+    pub(super) fn publish_breach(&self, change: Change) {
+        let mut found = self.found();
+        if found.wants_breach(&change) {
+            found.breaches.insert((change.edits[0], change.name.clone()), Arc::new(change));
+            drop(found);
+            (self.on_change)();
+        }
+    }
+
     pub(super) fn count(&self, more: Tally) {
         self.found().tally.merge(more);
     }
 
     pub fn report(&self) -> DiffReport {
         let found = self.found();
-        let Found { changes, tally, .. } = &*found;
-        let is_implied = |group: &Group| match (&group.function, group.kind) {
-            (None, _) => changes.keys().any(|other| other.edit == group.edit && other.function.is_some()),
-            (_, ChangeKind::BrokenRule | ChangeKind::NowSucceeds | ChangeKind::AssetGain) => {
-                changes.contains_key(&Group { kind: ChangeKind::AccessOpened, ..group.clone() })
-            }
-            _ => false,
+        let Found { changes: by_group, breaches, tally, .. } = &*found;
+        let has_direct_example = |edit: EditId| {
+            by_group.keys().any(|group| group.edit == edit && group.function.is_some())
+                || breaches.keys().any(|(broken, _)| *broken == edit)
         };
-        let mut changes: Vec<_> = changes.iter().filter(|(it, _)| !is_implied(it)).map(|(_, it)| it.clone()).collect();
+        let compared = by_group.iter().filter(|(group, _)| group.function.is_some() || !has_direct_example(group.edit));
+        let mut changes = Vec::from_iter(compared.map(|(_, change)| change).chain(breaches.values()).cloned());
+        changes.retain(|change| !found.is_implied(change) && !found.is_refuted(change));
         changes.sort_by_key(|change| {
             let is_direct = change.function.trim_start_matches("exposed_") == change.edit.function;
             // A varied setup, such as an account in a token's place, seldom shows what the edit is about.
             let is_varied = !change.harness.has_fixed_setup() && change.sequence.setup != change.harness.setup;
             let is_contrived = is_varied || !is_ordinary(&change.sequence.transactions);
-            (change.kind > ChangeKind::AssetGain, is_contrived, change.kind, !is_direct)
-        });
-        // One function stands for all that an edit makes break the same rule.
-        let mut shown = BTreeSet::new();
-        changes.retain(|change| !found.is_refuted(change));
-        changes.retain(|change| {
-            change.rule.as_ref().is_none_or(|rule| shown.insert((change.edits[0], rule.text.clone())))
+            let rank = (change.ignored.is_some(), change.level, change.kind > ChangeKind::AssetGain);
+            (rank, is_contrived, change.kind, !is_direct, change.rule.as_ref().map(|rule| rule.id))
         });
         let edits = (0..self.builds.edits.len()).map(|id| self.edit_report(id, &changes, tally)).collect();
-        let BuildPair { baseline, build, .. } = &self.builds;
+        let BuildPair { baseline, build, acceptances, .. } = &self.builds;
         let refused = baseline.refused.iter().filter(|(id, _)| !build.source(build.contract(**id).source).foreign);
-        let mut report = DiffReport { changes, edits, not_compared: baseline.notes.clone(), skipped: Vec::new() };
+        let mut report = DiffReport {
+            changes,
+            edits,
+            not_compared: baseline.notes.clone(),
+            acceptances: acceptances.clone(),
+            skipped: Vec::new(),
+        };
         refused.map(|(_, why)| why).chain(&tally.skipped).for_each(|skip| report.skip(skip.clone()));
         self.add_uncompiled(&mut report);
         report

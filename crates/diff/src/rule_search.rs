@@ -5,8 +5,9 @@ use super::{
     breach::{Breach, Replayer, has_consent},
     builds::{BuildPair, Reached},
     change::Change,
+    fixes::refute_by_cleared_findings,
     report::Diff,
-    rules::{ContractRules, RuleId},
+    rules::ContractRules,
 };
 use bellwether_evm::evm::Observation;
 use bellwether_finding::Shrinker;
@@ -19,10 +20,10 @@ use bellwether_rules::{Observer, Reader, Step, TURN_GAS, Trial};
 use bellwether_search::corpus::Shared;
 use bellwether_world::{
     harness::Harness,
-    input::{Adaptation, CallId, Sequence},
+    input::{Adaptation, Sequence},
 };
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     sync::Arc,
 };
 
@@ -51,14 +52,20 @@ struct Breaches {
     /// Those that a trial has seen, and that wait for their replay.
     unconfirmed: VecDeque<(Breach, Sequence)>,
     attempts: BTreeMap<Breach, u32>,
-    /// The rule that each function was reported for.
-    reported: BTreeMap<Option<CallId>, RuleId>,
+    /// Those that the diff has a change for.
+    reported: BTreeSet<Breach>,
 }
 
 impl Breaches {
-    /// Each function gets one change, and another only if the baseline turns out to break that rule too.
-    fn has_report(&self, function: Option<CallId>) -> bool {
-        self.reported.get(&function).is_some_and(|rule| !self.rules.is_refuted(*rule))
+    /// A function gets one change for all rules with the same name, and another only if that rule is refuted.
+    fn is_open(&self, breach: Breach) -> bool {
+        let rules = &self.rules;
+        let stands_for_it = |other: &Breach| {
+            other.function == breach.function
+                && rules.names[other.rule] == rules.names[breach.rule]
+                && !rules.is_refuted(other.rule)
+        };
+        !rules.is_refuted(breach.rule) && !self.reported.iter().any(stands_for_it)
     }
 }
 
@@ -76,10 +83,11 @@ impl RuleSearch {
             return None;
         }
         let rules = diff.rules_of(harness.contract)?;
+        refute_by_cleared_findings(&rules, &harness);
         let mut trial = Trial::new(harness.clone(), rules.terms[1].clone(), seed);
         trial.add(seeds);
         let breaches =
-            Breaches { rules, unconfirmed: VecDeque::new(), attempts: BTreeMap::new(), reported: BTreeMap::new() };
+            Breaches { rules, unconfirmed: VecDeque::new(), attempts: BTreeMap::new(), reported: BTreeSet::new() };
         Some(Self { diff, harness, trial, breaches, shrinking: None, examples: Vec::new(), stale_turns: 0 })
     }
 
@@ -149,8 +157,10 @@ impl RuleSearch {
 
     fn confirm_next(&mut self, replayer: &mut Replayer<'_>) {
         let Some((breach, sequence)) = self.breaches.unconfirmed.front() else { return };
-        let is_open = !self.breaches.has_report(breach.function) && !replayer.rules.is_refuted(breach.rule);
-        if is_open && replayer.confirm(*breach, sequence).is_some() {
+        if self.breaches.is_open(*breach)
+            && let Some(change) = replayer.confirm(*breach, sequence)
+            && self.diff.wants_breach(&change)
+        {
             self.shrinking = Some((*breach, Shrinker::of(sequence.clone())));
         }
         // An interruption leaves it in the queue.
@@ -174,9 +184,9 @@ impl RuleSearch {
         if !is_done {
             return;
         }
-        if let Some((group, change)) = replayer.confirm(*breach, shrinker.best()) {
-            self.breaches.reported.insert(breach.function, breach.rule);
-            self.diff.publish(group, change);
+        if let Some(change) = replayer.confirm(*breach, shrinker.best()) {
+            self.breaches.reported.insert(*breach);
+            self.diff.publish_breach(change);
             self.stale_turns = 0;
         }
         self.shrinking = None;
@@ -191,14 +201,15 @@ impl Observer for Checker<'_> {
     fn observe(&mut self, step: Step<'_>, _: &mut Reader<'_>) {
         let Some(call) = &step.observed else { return };
         let function = step.transaction().map(|transaction| transaction.call);
-        if self.breaches.has_report(function) {
-            return;
-        }
-        let Breaches { rules, unconfirmed, attempts, .. } = &mut *self.breaches;
-        for (id, [_, rule]) in rules.rules.iter().enumerate().filter(|(_, [_, rule])| rule.is_broken_by(call)) {
+        for id in self.breaches.rules.broken_by(call) {
+            let breach = Breach { rule: id, function };
+            if !self.breaches.is_open(breach) {
+                continue;
+            }
+            let Breaches { rules, unconfirmed, attempts, .. } = &mut *self.breaches;
+            let [_, rule] = &rules.rules[id];
             let is_new = step.transaction().is_some_and(|last| self.builds.calls_new_function(self.harness, last));
             let is_overridden = is_new && rule.yields_to_privilege() && call.access != Some(Access::Public);
-            let breach = Breach { rule: id, function };
             let attempts = attempts.entry(breach).or_default();
             if is_overridden || *attempts >= MAX_ATTEMPTS || unconfirmed.iter().any(|(known, _)| *known == breach) {
                 continue;

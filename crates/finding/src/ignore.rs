@@ -68,6 +68,29 @@ pub struct IgnoreComment {
     scope: CommentScope,
 }
 
+/// What a suppression comment says.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Mark {
+    pub oracles: Vec<&'static str>,
+    /// The name of the one change that it accepts, which follows [`BEHAVIOUR`]: `take/sum-held-total`.
+    pub change: Option<String>,
+    pub reason: String,
+}
+
+/// A suppression comment in a text that has no build.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Suppression {
+    pub mark: Mark,
+    /// The whole comment, which may have other lines.
+    pub comment: Span,
+    /// The line of the mark, from 1.
+    pub line: u32,
+    /// The offset of the code that follows it. For a trailing comment, its own.
+    pub start: u32,
+    /// The lines that it covers.
+    pub lines: RangeInclusive<u32>,
+}
+
 /// A malformed suppression comment, which has no effect.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct IgnoreMistake {
@@ -173,7 +196,7 @@ pub fn ignore_comments(source: &Source) -> (Vec<IgnoreComment>, Vec<IgnoreMistak
         for (at, written) in marks(comment.text(text)) {
             let line = source.lines.line(comment.start + at as u32);
             match read(written) {
-                Ok((oracles, reason)) => match scope(source, &comments, comment) {
+                Ok(Mark { oracles, reason, .. }) => match scope(source, &comments, comment) {
                     Some(scope) => found.push(IgnoreComment { line, oracles, reason, scope }),
                     None => mistakes.push(IgnoreMistake {
                         line,
@@ -191,6 +214,17 @@ pub fn ignore_comments(source: &Source) -> (Vec<IgnoreComment>, Vec<IgnoreMistak
 /// function covers all its lines.
 pub fn ignored_lines(text: &str) -> Vec<(u32, &'static str)> {
     let mut found = Vec::new();
+    for Suppression { mark, lines, .. } in suppressions(text) {
+        for line in lines {
+            found.extend(mark.oracles.iter().map(|oracle| (line, *oracle)));
+        }
+    }
+    found
+}
+
+/// The valid suppression comments of an uncompiled source text.
+pub fn suppressions(text: &str) -> Vec<Suppression> {
+    let mut found = Vec::new();
     if !text.contains(MARK) {
         return found;
     }
@@ -199,17 +233,16 @@ pub fn ignored_lines(text: &str) -> Vec<(u32, &'static str)> {
     let declarations: Vec<Span> = functions.chain(contracts.iter().map(|contract| contract.span)).collect();
     let comments = Comments::of(text);
     for comment in comments.spans() {
-        for (oracles, _) in marks(comment.text(text)).filter_map(|(_, written)| read(written).ok()) {
+        for (at, written) in marks(comment.text(text)) {
             let code = if follows_code(text, &comments, comment) {
                 Some(comment.start)
             } else {
                 comments.next_code(text, comment.end)
             };
-            let Some(start) = code else { continue };
+            let (Ok(mark), Some(start)) = (read(written), code) else { continue };
             let end = declarations.iter().find(|span| span.start == start).map_or(start, |span| span.end);
-            for line in lines.line(start)..=lines.line(end) {
-                found.extend(oracles.iter().map(|oracle| (line, *oracle)));
-            }
+            let line = lines.line(comment.start + at as u32);
+            found.push(Suppression { mark, comment, line, start, lines: lines.line(start)..=lines.line(end) });
         }
     }
     found
@@ -232,11 +265,16 @@ fn marks(comment: &str) -> impl Iterator<Item = (usize, &str)> {
     })
 }
 
-/// Parses a suppression's oracle ids and reason.
-fn read(written: &str) -> Result<(Vec<&'static str>, String), String> {
+/// Parses the text after the prefix.
+fn read(written: &str) -> Result<Mark, String> {
     let (names, reason) = written.split_once(':').unwrap_or((written, ""));
     let mut oracles = Vec::new();
+    let mut change = None;
     for name in names.split(|letter: char| letter == ',' || letter.is_whitespace()).filter(|name| !name.is_empty()) {
+        if oracles == [BEHAVIOUR] && change.is_none() && name.contains('/') {
+            change = Some(name.to_owned());
+            continue;
+        }
         let Some(id) = OracleMeta::ids().chain(NON_ORACLES).find(|id| *id == name) else {
             // Without a colon, the remaining words are probably the reason and not oracle ids.
             if !oracles.is_empty() && !written.contains(':') {
@@ -257,7 +295,7 @@ fn read(written: &str) -> Result<(Vec<&'static str>, String), String> {
         reason if reason.starts_with('<') && reason.ends_with('>') => {
             Err(format!("this `{MARK}` has no reason yet, so it ignores nothing: write it in place of `{reason}`"))
         }
-        reason => Ok((oracles, reason.to_owned())),
+        reason => Ok(Mark { oracles, change, reason: reason.to_owned() }),
     }
 }
 

@@ -53,7 +53,7 @@ mod wording;
 mod wrapper;
 
 pub use self::{
-    ignore::{HINT, MUTANT, NON_ORACLES, ignored_at},
+    ignore::{HINT, MUTANT, Mark, NON_ORACLES, Suppression, ignored_at, suppressions},
     loops::Loop,
     regression::{Assertion, pinning_test, test_path, verify_pin},
     signatures::Signatures,

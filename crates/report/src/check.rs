@@ -1,6 +1,9 @@
 //! [`CheckOutput`] is the result of `bellwether check`: a report, the behaviour diff, and whether the edits have broken something.
 
-use super::{ContractResult, DiffOutput, Problem, Report, count::counted, gaps::Unchecked, path::path, text::Paint};
+use super::{
+    ContractResult, DiffOutput, Problem, Report, count::counted, diff::stale_acceptances, gaps::Unchecked, path::path,
+    text::Paint,
+};
 use bellwether_diff::{Change, DiffReport};
 use bellwether_source::{
     compile::{Build, ContractId, Diagnostic, LeftOut},
@@ -153,7 +156,9 @@ impl CheckOutput {
         json["changes"] = changes.collect();
         json["not_compared"] = json!(self.not_compared());
         let functions = self.changes().filter(|(_, change)| self.is_dead(change));
-        let functions = functions.map(|(project, it)| json!({ "subject": place(project, it), "reason": it.message }));
+        let functions = functions.map(
+            |(project, it)| json!({ "subject": place(project, it), "name": self.name_of(it), "reason": it.message }),
+        );
         let setups = self.broken_contracts.iter().map(|it| json!({ "subject": it.place(), "reason": it.not_fuzzed }));
         json["always_reverts"] = functions.chain(setups).collect();
         json
@@ -185,11 +190,8 @@ impl CheckOutput {
                 place(project, change),
                 change.details()
             );
-            let _ = writeln!(
-                text,
-                "  If that is intended, run: bellwether accept {} \"<reason>\"\n",
-                place(project, change)
-            );
+            let command = accept_command(&path(project, &change.edit.source.name), self.name_of(change));
+            let _ = writeln!(text, "  If that is intended, run: {command}\n");
         }
         for broken @ ContractResult { project, file, line, name, .. } in &self.broken_contracts {
             let head = paint.on(Paint::ERROR, "error[always-reverts]");
@@ -201,7 +203,12 @@ impl CheckOutput {
         }
         text += &report.problems_as_text(paint, |problem| report.is_verbose || problem.is_error());
         let changed = self.changes().filter(|(_, change)| !self.fails_for(change));
-        text += &self.listed("changed", changed.map(|(project, it)| format!("{}: {}", place(project, it), it.message)));
+        let (accepted, changed): (Vec<_>, Vec<_>) = changed.partition(|(_, change)| change.ignored.is_some());
+        for (label, changes) in [("changed", changed), ("accepted", accepted)] {
+            let lines = changes.into_iter().map(|(project, it)| format!("{}: {}", place(project, it), it.message));
+            text += &self.listed(label, lines);
+        }
+        text += &self.listed("note", self.diffs.iter().flat_map(|(project, diff)| stale_acceptances(project, diff)));
         if !self.has_breakage() {
             let gaps = report.gaps().0.into_iter().map(|((_, subject), reason)| format!("{subject}: {reason}"));
             text += &self.listed("not checked", gaps);
@@ -256,7 +263,20 @@ impl CheckOutput {
             || self.changes().any(|(_, change)| self.fails_for(change))
     }
 
-    fn fails_for(&self, change: &Arc<Change>) -> bool {
+    /// The changes in one project.
+    pub fn changes_in<'a>(&'a self, project: &'a str) -> impl Iterator<Item = &'a Arc<Change>> {
+        self.changes().filter(move |(name, _)| *name == project).map(|(_, change)| change)
+    }
+
+    /// The name by which a comment accepts what the check says of a change.
+    pub fn name_of<'a>(&self, change: &'a Arc<Change>) -> &'a str {
+        match &change.name_if_always_reverts {
+            Some(name) if self.is_dead(change) => name,
+            _ => &change.name,
+        }
+    }
+
+    pub fn fails_for(&self, change: &Arc<Change>) -> bool {
         change.fails_check() || self.is_dead(change)
     }
 
@@ -285,6 +305,14 @@ impl CheckOutput {
     fn changes(&self) -> impl Iterator<Item = (&str, &Arc<Change>)> {
         self.diffs.iter().flat_map(|(project, diff)| diff.changes.iter().map(move |change| (project.as_str(), change)))
     }
+}
+
+/// The command that accepts the change with this name.
+pub fn accept_command(file: &str, name: &str) -> String {
+    let argument = format!("{file}:{name}");
+    let is_plain = argument.chars().all(|letter| letter.is_alphanumeric() || "/:.-_@".contains(letter));
+    let argument = if is_plain { argument } else { format!("'{}'", argument.replace('\'', r"'\''")) };
+    format!("bellwether accept {argument} \"<reason>\"")
 }
 
 fn place(project: &str, change: &Change) -> String {

@@ -5,7 +5,7 @@ use super::{
     path::path,
     sarif::{SCHEMA, of_line},
 };
-use bellwether_diff::{Change, DiffReport, Edit, EditReport};
+use bellwether_diff::{Change, DiffReport, Edit, EditReport, StaleAcceptance};
 use bellwether_world::input::print::counted;
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, fmt::Write, sync::Arc};
@@ -64,6 +64,7 @@ impl<'a> DiffOutput<'a> {
                     .filter(|note| !shown.contains(*note))
                     .map(|note| format!("not compared: {note}")),
             )
+            .chain(stale_acceptances(self.project, self.report).map(|line| format!("note: {line}")))
             .collect()
     }
 
@@ -98,6 +99,8 @@ impl<'a> DiffOutput<'a> {
                 "file": change.edit.source.name,
                 "line": change.edit.line(),
                 "kind": change.kind.name(),
+                "name": change.name,
+                "rule": change.rule_form(),
                 "severity": change.level.name(),
                 "message": change.message,
                 "ignored": change.ignored,
@@ -156,4 +159,12 @@ impl<'a> DiffOutput<'a> {
             }],
         })
     }
+}
+
+/// The comments in edited files that accept nothing, each with its place.
+pub(super) fn stale_acceptances<'a>(project: &'a str, diff: &'a DiffReport) -> impl Iterator<Item = String> + 'a {
+    diff.acceptances.stale.iter().filter_map(move |StaleAcceptance { acceptance, message }| {
+        let source = diff.edits.iter().map(|it| &it.edit.source).find(|source| source.path == acceptance.path)?;
+        Some(format!("{}:{}: {message}", path(project, &source.name), acceptance.line))
+    })
 }

@@ -15,6 +15,7 @@ use crate::{
     rule_set::RuleSet,
     terms::{TermId, Terms},
     trial::{Observer, Step, TURN_GAS, Trial},
+    values::Values,
 };
 use bellwether_fork::fork::reads::{self, OnMiss};
 use bellwether_search::tuning::overrides::rule_effort;
@@ -45,6 +46,8 @@ pub struct Explored {
 #[derive(Default)]
 pub(crate) struct Log {
     calls: Vec<ObservedCall>,
+    /// The values after the planned setup of each world.
+    deployments: Vec<Arc<Values>>,
     /// The locks at which each function has reverted.
     reverted: BTreeMap<String, BTreeSet<Lock>>,
     /// The locks under which each function has succeeded, with or without an effect.
@@ -68,7 +71,7 @@ pub fn learn(worlds: &[Explored], seed: u64, may_go_on: &dyn Fn() -> bool) -> Op
     }
     tracing::debug!("calls with an effect: {:?}", log.counts());
     let rules = log.rules(build, &terms).into_iter().map(|learned| learned.rule);
-    Some(RuleSet::new(&terms, rules.collect()))
+    Some(RuleSet::new(&terms, rules.collect(), log.near_rules(&terms)))
 }
 
 /// Runs a trial in each world, with equal parts of the gas. Returns whether all have ended.
@@ -96,7 +99,10 @@ pub(crate) fn try_worlds(
 }
 
 impl Observer for Log {
-    fn observe(&mut self, step: Step<'_>, _: &mut Reader<'_>) {
+    fn observe(&mut self, step: Step<'_>, reader: &mut Reader<'_>) {
+        if step.execution.is_none() && step.sequence().setup == reader.harness.setup {
+            self.deployments.push(step.state.values.clone());
+        }
         if let Some(call) = step.observed {
             self.passed.entry(call.function.clone()).or_default().extend(call.locks.iter().copied());
             self.calls.push(call);
@@ -123,7 +129,7 @@ impl Log {
 
     /// The rules whose breach is worth a warning, in their order.
     pub(crate) fn rules(&self, build: &Build, terms: &Terms) -> Vec<Learned<'_>> {
-        let mut learned = self.comparisons(terms, self.proposed_comparisons(terms));
+        let mut learned = self.without_redundant_solvency(self.comparisons(terms, self.proposed_comparisons(terms)));
         let mut amounts = BTreeSet::new();
         let mut equal_sums = BTreeSet::new();
         for Learned { rule, .. } in &learned {
@@ -181,6 +187,58 @@ impl Log {
             comparison
         });
         self.survivors(proposals, Form::Comparison, |comparison, calls| comparison.is_convincing(terms, calls))
+    }
+
+    /// Whether all values of a rule can be read right after a deployment. An address that becomes a token only through a later
+    /// call has no balance before.
+    pub(crate) fn is_readable_from_start(&self, rule: &Rule) -> bool {
+        self.deployments.iter().any(|values| rule.terms().into_iter().all(|term| values.get(term).is_some()))
+    }
+
+    /// Drops a solvency rule if another covers more debts with the same asset, or the same debts with an asset that the
+    /// contract has from the start.
+    fn without_redundant_solvency<'a>(&self, mut learned: Vec<Learned<'a>>) -> Vec<Learned<'a>> {
+        let mut solvency = BTreeMap::new();
+        for Learned { rule, .. } in &learned {
+            if let Form::Comparison(form @ Comparison { operator: Operator::AtLeast, .. }) = &rule.0 {
+                solvency.insert(form.clone(), self.is_readable_from_start(rule));
+            }
+        }
+        learned.retain(|Learned { rule, .. }| {
+            let Form::Comparison(own) = &rule.0 else { return true };
+            let Some(is_readable) = solvency.get(own) else { return true };
+            !solvency.iter().any(|(other, is_other_readable)| {
+                let has_more_debts = own.right.len() < other.right.len() && other.right.contains(&own.right[0]);
+                other.left == own.left && has_more_debts
+                    || other.right == own.right && *is_other_readable && !is_readable
+            })
+        });
+        learned
+    }
+
+    /// The comparisons that exactly one function breaks. That function may have a bug.
+    fn near_rules(&self, terms: &Terms) -> Vec<Rule> {
+        let proposals = self.proposed_comparisons(terms).into_iter();
+        let near = proposals.filter(|comparison| {
+            self.keepers_despite_one_function(comparison)
+                .is_some_and(|calls| calls.len() as u64 >= MIN_CHECKS && comparison.is_convincing(terms, &calls))
+        });
+        near.map(|comparison| Rule(Form::Comparison(comparison))).collect()
+    }
+
+    /// The calls that have kept a comparison; `None` unless exactly one function has broken it.
+    fn keepers_despite_one_function(&self, comparison: &Comparison) -> Option<Vec<&ObservedCall>> {
+        let mut keepers = Vec::new();
+        let mut breaker = None;
+        for call in &self.calls {
+            match comparison.judge(call) {
+                Verdict::Unaffected => {}
+                Verdict::Kept => keepers.push(call),
+                Verdict::Broken if *breaker.get_or_insert(&call.function) == &call.function => {}
+                Verdict::Broken => return None,
+            }
+        }
+        breaker.map(|_| keepers)
     }
 
     /// Restricted variables come first, and among them those without entries.

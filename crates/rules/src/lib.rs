@@ -16,6 +16,8 @@ mod learn;
 mod lock;
 mod lowered;
 mod mentions;
+mod name;
+mod overlap;
 mod reader;
 mod role;
 mod rule;

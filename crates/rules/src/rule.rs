@@ -5,12 +5,14 @@ use crate::{
     cells::Cell,
     effect::Action,
     forms::{Closed, Comparison, Locked, NeverFalls, Operator, Ordered, Paired, PerKey, Scope, Verdict, ZeroTogether},
+    mentions::Mentions,
     reader::Reader,
     terms::{Origin, Sort, TermId, Terms},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::Snapshot;
 use bellwether_oracle::experiment::{Asset, Law, Place, Relation, Term, magnitude};
+use bellwether_source::compile::Build;
 use bellwether_world::input::brief::short;
 use serde::{Deserialize, Serialize};
 
@@ -74,6 +76,19 @@ impl Rule {
         matches!(self.0, Form::Closed(_) | Form::Locked(_))
     }
 
+    /// Whether it is a lock whose variable the called function names. The author of a new function has then seen the lock.
+    pub fn is_lock_named_by(&self, call: &ObservedCall, build: &Build, terms: &Terms) -> bool {
+        let Form::Locked(form) = &self.0 else { return false };
+        let view = build.semantics().view(build.contract(terms.contract));
+        Mentions::in_contract(&view).may_read(&call.function, terms.get(form.lock.term))
+    }
+
+    /// The identifiers of its state variables.
+    pub fn variables<'a>(&self, terms: &'a Terms) -> Vec<&'a str> {
+        let stored = self.terms().into_iter().map(|term| terms.get(term)).filter(|term| term.is_stored());
+        stored.map(|term| term.identifier()).collect()
+    }
+
     /// Whether a new function for a privileged account is likely meant to override it, as an emergency withdrawal is.
     pub fn yields_to_privilege(&self) -> bool {
         matches!(self.0, Form::Locked(_) | Form::NeverFalls(_) | Form::Paired(_))
@@ -94,7 +109,7 @@ impl Rule {
         }
     }
 
-    fn terms(&self) -> Vec<TermId> {
+    pub(crate) fn terms(&self) -> Vec<TermId> {
         self.clone().terms_mut().into_iter().map(|term| *term).collect()
     }
 

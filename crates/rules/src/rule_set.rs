@@ -16,11 +16,16 @@ pub struct RuleSet {
     /// All terms of that version.
     terms: Vec<TermKey>,
     rules: Vec<Rule>,
+    /// The comparisons that all functions but one keep. An edit that restores one is a fix.
+    near_rules: Vec<Rule>,
+    /// The errors and warnings of that version, as they are saved. A rule may hold only because of them.
+    pub findings: Vec<serde_json::Value>,
 }
 
 impl RuleSet {
-    pub(crate) fn new(terms: &Terms, rules: Vec<Rule>) -> Self {
-        Self { terms: terms.iter().map(|(_, term)| term.key.clone()).collect(), rules }
+    pub(crate) fn new(terms: &Terms, rules: Vec<Rule>, near_rules: Vec<Rule>) -> Self {
+        let terms = terms.iter().map(|(_, term)| term.key.clone()).collect();
+        Self { terms, rules, near_rules, findings: Vec::new() }
     }
 
     /// The rules that apply to a version of the contract, in words. One that binds a single function starts with its name.
@@ -44,10 +49,7 @@ impl RuleSet {
         let lowered = LazyCell::new(|| Lowered::in_functions(&view, &functions));
         let derivations = LazyCell::new(|| Derivations::in_functions(&view, &functions));
         let carry_over = |rule: &Rule| {
-            let mut rule = rule.clone();
-            for term in rule.terms_mut() {
-                *term = self.successor(self.terms.get(*term)?, terms)?;
-            }
+            let rule = self.in_terms(rule, terms)?;
             match &rule.0 {
                 Form::NeverFalls(form) if lowered.contradicts(form, terms) => None,
                 Form::Ordered(form) if !derivations.supports(form, terms) => None,
@@ -55,6 +57,19 @@ impl RuleSet {
             }
         };
         self.rules.iter().map(carry_over).collect()
+    }
+
+    /// The same for the comparisons that all functions but one keep.
+    pub fn near_rules_for_version(&self, terms: &Terms) -> Vec<Option<Rule>> {
+        self.near_rules.iter().map(|rule| self.in_terms(rule, terms)).collect()
+    }
+
+    fn in_terms(&self, rule: &Rule, terms: &Terms) -> Option<Rule> {
+        let mut rule = rule.clone();
+        for term in rule.terms_mut() {
+            *term = self.successor(self.terms.get(*term)?, terms)?;
+        }
+        Some(rule)
     }
 
     fn successor(&self, old: &TermKey, terms: &Terms) -> Option<TermId> {

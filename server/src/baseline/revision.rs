@@ -8,6 +8,7 @@ use super::{
 };
 use crate::repository::Repository;
 use anyhow::{Result, anyhow, bail};
+use bellwether_diff::{Acceptances, StaleAcceptance};
 use bellwether_source::{
     compile::{Build, Compiler, Severity, Source, SourceId},
     project::{FileIdentity, FileMap, FileRole, Project, read_text},
@@ -126,17 +127,19 @@ impl Baseline {
     }
 
     pub(crate) fn of_build(name: &str, build: &Build) -> Self {
-        let texts = build
-            .sources
-            .iter()
-            .filter(|source| is_written(source))
-            .map(|source| (source.path.clone(), source.text.clone()))
-            .collect();
-        Self::of_texts(name, texts)
+        let files = build.sources.iter().filter(|source| is_written(source));
+        let texts = Texts::from_iter(files.map(|source| (source.path.clone(), source.text.clone())));
+        Self { name: name.to_owned(), texts: texts.into(), ..Self::default() }
     }
 
-    pub(crate) fn of_texts(name: &str, texts: Texts) -> Self {
-        Self { name: name.to_owned(), texts: texts.into(), ..Self::default() }
+    /// The comments in the project's own files that accept nothing.
+    pub(crate) fn stale_acceptances(&self, build: &Build) -> Vec<StaleAcceptance> {
+        let before = self.texts.iter().map(|(path, text)| (path.as_path(), text));
+        let files = build.sources.iter().filter(|source| is_written(source));
+        let after = files.map(|source| (source.path.as_path(), &source.text));
+        let mut stale = Acceptances::between(before, after, &self.name).stale;
+        stale.retain(|it| build.source_at(&it.acceptance.path).is_some_and(|id| !build.source(id).foreign));
+        stale
     }
 
     /// Whether a file differs from the baseline. Ignores line endings, which git may change on checkout.

@@ -13,7 +13,7 @@ use std::{
 };
 
 /// Changes with the forms of rules, and with how they are learned.
-const FORMAT: &str = "4";
+const FORMAT: &str = "5";
 /// The most bytes for one project. Heuristic.
 const MAX_BYTES: u64 = 16 << 20;
 

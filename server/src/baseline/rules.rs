@@ -9,7 +9,6 @@ use super::{
 use crate::deadline::Deadline;
 use bellwether_campaign::{Campaign, Pool, Round};
 use bellwether_fuzzer::{ContractSurvey, Options, work::SECOND};
-use bellwether_oracle::oracle;
 use bellwether_rules::{RuleSet, learn};
 use bellwether_search::tuning::overrides::rule_effort;
 use bellwether_source::{
@@ -62,9 +61,7 @@ impl Baseline {
         let own = build.sources.iter().filter(|source| is_written(source) && (!source.foreign || source.is_test));
         let existed = own.map(|source| &source.path).filter(|path| self.texts.contains_key(path));
         let files = BTreeSet::from_iter(existed.chain(self.removed(project)).cloned());
-        let mut earlier = without_via_ir(&self.project(project));
-        // The fuzzers only supply call sequences.
-        earlier.configure(oracle::only(|_| false));
+        let earlier = without_via_ir(&self.project(project));
         BaseRules {
             name: self.name.clone(),
             before: before.clone(),
@@ -190,7 +187,8 @@ impl BaseRules {
 pub(crate) fn learn_from(survey: &ContractSurvey, cache: &RuleCache, may_go_on: &dyn Fn() -> bool) -> Option<RuleSet> {
     let worlds = Some(survey.explored()).filter(|worlds| !worlds.is_empty())?;
     let (build, contract) = (&survey.harness.build, survey.harness.contract);
-    let rules = learn(&worlds, SEED, may_go_on)?;
+    let mut rules = learn(&worlds, SEED, may_go_on)?;
+    rules.findings = survey.serious_findings().iter().map(|finding| finding.to_json("")).collect();
     tracing::debug!("rules of {}: {}", build.contract(contract).name, rules.texts(build, contract).join("; "));
     cache.store(build, contract, &rules);
     Some(rules)

@@ -131,7 +131,8 @@ impl<'a> Breakage<'a> {
 
 /// The changes after which a function has only reverted, unless a comment accepts that.
 pub(super) fn dead_functions(campaign: &Campaign, changes: &[Arc<Change>]) -> Vec<Arc<Change>> {
-    changes.iter().filter(|change| change.ignored.is_none() && campaign.always_reverts(change)).cloned().collect()
+    let is_dead = |change: &&Arc<Change>| change.name_if_always_reverts.is_some() && campaign.always_reverts(change);
+    changes.iter().filter(is_dead).cloned().collect()
 }
 
 /// Whether a contract is not fuzzed only because it has nothing to call.

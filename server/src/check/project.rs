@@ -14,7 +14,9 @@ use crate::{
     baseline::{Baseline, LayoutBaseline, OldFindings, without_via_ir},
     deadline::Deadline,
     fuzz::rebase,
-    output, reported_findings,
+    output,
+    reported_changes::ReportedChanges,
+    reported_findings,
     run_setup::{RunSetup, on_interrupt},
 };
 use anyhow::{Context, Result};
@@ -94,6 +96,7 @@ impl ProjectCheck<'_> {
             self.pass(Pass::Whole, result)?;
         }
         reported_findings::keep(project, name, &result.report);
+        ReportedChanges::of_check(result, name).keep(project);
         Ok(())
     }
 

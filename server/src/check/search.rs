@@ -160,13 +160,14 @@ impl Search<'_> {
         };
         self.outcome.unchecked_rules = rules.check(self.campaign, &resources);
         self.check_time()?;
+        // One broken rule does not end these rounds, so that the others are reported with it.
         for _ in 0..RULE_ROUNDS {
-            if !self.round(Round::Rules, ROUND)? {
+            if !self.work(Round::Rules, ROUND)? {
                 break;
             }
-            self.round(Round::Search(changed.clone()), ROUND / 2)?;
+            self.work(Round::Search(changed.clone()), ROUND / 2)?;
         }
-        Continue(())
+        self.judge_changes()
     }
 
     /// Uses the rest of the time that the user has set.
@@ -181,15 +182,22 @@ impl Search<'_> {
 
     /// Runs a round, and returns whether it had anything to do.
     fn round(&self, round: Round, work: u64) -> ControlFlow<EarlyEnd, bool> {
+        let has_worked = self.work(round, work)?;
+        if has_worked {
+            self.judge_changes()?;
+        }
+        Continue(has_worked)
+    }
+
+    /// The same, but no change in behaviour ends the search.
+    fn work(&self, round: Round, work: u64) -> ControlFlow<EarlyEnd, bool> {
         if !self.campaign.start_round(round, work) {
             return Continue(false);
         }
         loop {
             let has_ended = self.campaign.ends_round_within(Deadline::TICK);
             // Shrinking can change a level, so only shrunk findings end the search.
-            if self.campaign.findings().iter().any(|finding| finding.shrunk && self.breakage.counts(finding))
-                || has_ended && self.campaign.diff_report().changes.iter().any(|change| change.fails_check())
-            {
+            if self.campaign.findings().iter().any(|finding| finding.shrunk && self.breakage.counts(finding)) {
                 return Break(EarlyEnd::Breakage);
             }
             self.check_time()?;
@@ -197,6 +205,11 @@ impl Search<'_> {
                 return Continue(true);
             }
         }
+    }
+
+    fn judge_changes(&self) -> ControlFlow<EarlyEnd> {
+        let changes = self.campaign.diff_report().changes;
+        if changes.iter().any(|change| change.fails_check()) { Break(EarlyEnd::Breakage) } else { Continue(()) }
     }
 
     fn check_time(&self) -> ControlFlow<EarlyEnd> {

@@ -1,11 +1,12 @@
-//! The behaviour diff in the editor: a diagnostic and a hover on each edit that changes behaviour.
+//! The behaviour diff in the editor: diagnostics and a hover on each edit that changes behaviour, and a hint on each comment that
+//! accepts nothing.
 
 use super::{documents::Documents, project::results::Results};
-use bellwether_diff::Change;
+use bellwether_diff::{Acceptance, Change, StaleAcceptance};
 use bellwether_finding::BEHAVIOUR;
 use bellwether_source::project::Level;
 use std::{path::Path, sync::Arc};
-use tower_lsp_server::ls_types::{Diagnostic, DiagnosticSeverity, NumberOrString, Range};
+use tower_lsp_server::ls_types::{Diagnostic, DiagnosticSeverity, DiagnosticTag, NumberOrString, Range};
 
 /// The maximum number of changes that a hover shows in full.
 const MAX_IN_HOVER: usize = 3;
@@ -34,27 +35,51 @@ pub(super) fn shown<'a>(results: &'a Results, documents: &Documents, path: &Path
     shown.collect()
 }
 
+/// A file's comments that accept nothing, each with its diagnostic.
+pub(super) fn stale<'a>(results: &'a Results, documents: &Documents, path: &Path) -> Vec<(&'a Acceptance, Diagnostic)> {
+    let in_file = results.stale_acceptances.iter().filter(|stale| stale.acceptance.path == path);
+    let located = in_file.filter_map(|StaleAcceptance { acceptance, message }| {
+        let range =
+            documents.locate(path, &acceptance.text, acceptance.comment, results.text_on_disk(path))?.unedited()?;
+        let shown = diagnostic(range, DiagnosticSeverity::HINT, message.replace('`', ""));
+        Some((acceptance, Diagnostic { tags: Some(vec![DiagnosticTag::UNNECESSARY]), ..shown }))
+    });
+    located.collect()
+}
+
+/// A diagnostic about behaviour.
+pub(super) fn diagnostic(range: Range, severity: DiagnosticSeverity, message: String) -> Diagnostic {
+    Diagnostic {
+        range,
+        severity: Some(severity),
+        code: Some(NumberOrString::String(BEHAVIOUR.to_owned())),
+        source: Some("bellwether".to_owned()),
+        message,
+        ..Diagnostic::default()
+    }
+}
+
 impl Shown<'_> {
     /// Whether `lines` includes the changed line or the function's first line.
     pub(super) fn is_on(&self, lines: Range) -> bool {
         [self.range, self.head].iter().any(|own| (lines.start.line..=lines.end.line).contains(&own.start.line))
     }
 
-    /// The diagnostic for the most severe change.
-    pub(super) fn diagnostic(&self) -> Diagnostic {
-        let change = self.changes[0];
-        Diagnostic {
-            range: self.range,
-            severity: Some(if change.level == Level::Warning {
-                DiagnosticSeverity::WARNING
-            } else {
-                DiagnosticSeverity::HINT
-            }),
-            code: Some(NumberOrString::String(BEHAVIOUR.to_owned())),
-            source: Some("bellwether".to_owned()),
-            message: format!("{}{}", change.prefix(), change.message.replace('`', "")),
-            ..Diagnostic::default()
-        }
+    /// The changes that get a diagnostic: each warning, or else the first hint. Accepted ones get none.
+    pub(super) fn marked(&self) -> Vec<&Change> {
+        let mut open = self.changes.iter().copied().filter(|change| change.ignored.is_none());
+        let warnings = Vec::from_iter(open.clone().filter(|change| change.level == Level::Warning));
+        if warnings.is_empty() { Vec::from_iter(open.next()) } else { warnings }
+    }
+
+    pub(super) fn diagnostics(&self) -> Vec<Diagnostic> {
+        self.marked().into_iter().map(|change| self.diagnostic(change)).collect()
+    }
+
+    pub(super) fn diagnostic(&self, change: &Change) -> Diagnostic {
+        let severity =
+            if change.level == Level::Warning { DiagnosticSeverity::WARNING } else { DiagnosticSeverity::HINT };
+        diagnostic(self.range, severity, format!("{}{}", change.prefix(), change.message.replace('`', "")))
     }
 
     pub(super) fn hover(&self, markdown: bool) -> String {

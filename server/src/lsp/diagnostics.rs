@@ -72,6 +72,7 @@ pub(super) fn files(project: &FuzzedProject) -> BTreeSet<PathBuf> {
     }
     let edits = results.behaviour.iter().flat_map(|behaviour| &behaviour.1.edits);
     files.extend(edits.map(|compared| compared.edit.source.path.clone()));
+    files.extend(results.stale_acceptances.iter().map(|stale| stale.acceptance.path.clone()));
     files.extend(results.mutants.values().map(|(mutant, _)| mutant.source.path.clone()));
     files.extend(results.unused_suppressions().map(|idle| idle.path.clone()));
     files.extend(results.remarks().map(|(remark, _)| remark.path.clone()));
@@ -115,7 +116,9 @@ impl DiagnosticsContext<'_> {
         let findings = by_file.findings.get(path).into_iter().flatten();
         let mut diagnostics: Vec<Diagnostic> =
             findings.filter_map(|pattern| self.of_finding(results, pattern)).collect();
-        diagnostics.extend(behaviour::shown(results, self.documents, path).iter().map(behaviour::Shown::diagnostic));
+        diagnostics
+            .extend(behaviour::shown(results, self.documents, path).iter().flat_map(behaviour::Shown::diagnostics));
+        diagnostics.extend(behaviour::stale(results, self.documents, path).into_iter().map(|(_, shown)| shown));
         diagnostics.extend(edit_marks::of_file(results, self.documents, path));
         diagnostics.extend(mutants::missed(results, self.documents, path).iter().map(mutants::Missed::diagnostic));
         let targets = by_file.targets.into_iter().flat_map(|targets| targets.unreached_in(path));

@@ -1,15 +1,13 @@
 //! Diagnostics in edited code that are neither findings nor changes of behaviour: the statement at which an edited function always
 //! reverts, and the edit that a newly broken rule runs.
 
-use super::{documents::Documents, project::results::Results};
+use super::{behaviour::diagnostic, documents::Documents, project::results::Results};
 use bellwether_diff::Edit;
 use bellwether_evm::code::Lines;
-use bellwether_finding::{BEHAVIOUR, Finding, ignored_at};
+use bellwether_finding::Finding;
 use bellwether_oracle::oracle::{UserCheck, traits};
 use std::path::Path;
-use tower_lsp_server::ls_types::{
-    Diagnostic, DiagnosticRelatedInformation, DiagnosticSeverity, Location, NumberOrString, Range,
-};
+use tower_lsp_server::ls_types::{Diagnostic, DiagnosticRelatedInformation, DiagnosticSeverity, Location};
 
 /// The marks in a file.
 pub(super) fn of_file(results: &Results, documents: &Documents, path: &Path) -> Vec<Diagnostic> {
@@ -33,13 +31,14 @@ fn reverting_functions(results: &Results, documents: &Documents, path: &Path) ->
         let Some(here) = cause.lines.iter().find(|line| line.source.path == path) else { continue };
         let place = documents.locate(path, &here.source.text, here.span, results.text_on_disk(path));
         let Some(range) = place.and_then(|place| place.unedited()) else { continue };
-        if ignored_at(&here.source, here.span, BEHAVIOUR).is_some() {
+        let line = here.source.lines.line(here.span.start);
+        if results.behaviour.as_ref().is_some_and(|behaviour| behaviour.1.acceptances.retire(path, line)) {
             continue;
         }
         let lines = Vec::from_iter(cause.lines.iter().map(ToString::to_string)).join("\n");
         let message = format!("{} has never succeeded: past its guards, it {lines}", call.function).replace('`', "");
         let severity = if cause.is_own_fault { DiagnosticSeverity::WARNING } else { DiagnosticSeverity::INFORMATION };
-        marks.push(mark(range, severity, message));
+        marks.push(diagnostic(range, severity, message));
     }
     marks
 }
@@ -55,7 +54,10 @@ fn broken_rule(results: &Results, documents: &Documents, edit: &Edit) -> Option<
     let location = Location::new(documents.uri(&finding.path)?, rule);
     let message = format!("since this edit: {} ({}:{})", finding.what, finding.file, finding.lines.line);
     let related = DiagnosticRelatedInformation { location, message: finding.told(" → ") };
-    Some(Diagnostic { related_information: Some(vec![related]), ..mark(range, DiagnosticSeverity::WARNING, message) })
+    Some(Diagnostic {
+        related_information: Some(vec![related]),
+        ..diagnostic(range, DiagnosticSeverity::WARNING, message)
+    })
 }
 
 /// The edits that the calls of a finding run, if it has come with a save.
@@ -91,16 +93,4 @@ fn runs(finding: &Finding, edit: &Edit) -> bool {
         .blocks
         .iter()
         .any(|(program, block)| lines.of_block(program, block).iter().any(|line| wanted.contains(line)))
-}
-
-fn mark(range: Range, severity: DiagnosticSeverity, message: String) -> Diagnostic {
-    let code = Some(NumberOrString::String(BEHAVIOUR.to_owned()));
-    Diagnostic {
-        range,
-        severity: Some(severity),
-        code,
-        source: Some("bellwether".to_owned()),
-        message,
-        ..Diagnostic::default()
-    }
 }

@@ -44,12 +44,9 @@ pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>>
     }
     let edits = results.behaviour.iter().flat_map(|it| &it.1.edits).filter(|it| it.edit.source.path == path);
     let edits = edits.filter(|edit| !edit.is_only_new()).map(|edit| {
-        Lens::above(
-            &edit.edit.source,
-            edit.edit.head,
-            edit.summary.replace('`', ""),
-            words::of_edit(&edit.explanation()),
-        )
+        let is_accepted = !edit.changes.is_empty() && edit.open_changes().next().is_none();
+        let title = if is_accepted { "behaviour change accepted".to_owned() } else { edit.summary.replace('`', "") };
+        Lens::above(&edit.edit.source, edit.edit.head, title, words::of_edit(&edit.explanation()))
     });
     // Edit summaries go last: they are long and would push the verdict off screen.
     let lenses = not_fuzzed(results, path).chain(verdicts).chain(scores(results, path)).chain(edits);
@@ -131,7 +128,17 @@ impl<'a> File<'a> {
                 || own_tests.iter().any(|test| test.finding() == Some(&finding.id))
         };
         let its = Found::of(self.findings.iter().filter(is_its).copied());
-        let verdict = self.unless_rule_is_broken(contract.verdict(its.serious, tests), contract, &contract.functions);
+        let verdict = match contract.verdict(its.serious, tests) {
+            // Only the function is marked, but its contract gets no ✓ meanwhile.
+            verdict if !verdict.is_violated() && contract.functions.iter().any(|it| self.breaks_rule(contract, it)) => {
+                Verdict::skipped(
+                    edits::TO_REVIEW,
+                    "a function breaks a rule of the baseline",
+                    "fix it, or accept the change",
+                )
+            }
+            verdict => verdict,
+        };
         let is_inconclusive = verdict.skip().is_some();
         let verdict = verdict.unless_searching(contract.is_searching_check());
         let counts: TestCounts = own_tests.iter().map(|test| state(test)).collect();
@@ -152,16 +159,8 @@ impl<'a> File<'a> {
         [first].into_iter().chain(never).chain(proof).collect()
     }
 
-    /// Code whose edit is underlined gets no ✓, whichever of its checks hold.
-    fn unless_rule_is_broken(
-        &self,
-        verdict: Verdict,
-        contract: &ContractSurvey,
-        functions: &[FunctionSurvey],
-    ) -> Verdict {
-        let mut edits = functions.iter().filter_map(|function| edits::of(self.results, contract, function));
-        let breaks_rule = edits.any(|edit| edits::breaks_rule(self.results, edit));
-        if breaks_rule && !verdict.is_violated() { Verdict::Violated(edits::BREAKS_RULE.to_owned()) } else { verdict }
+    fn breaks_rule(&self, contract: &ContractSurvey, function: &FunctionSurvey) -> bool {
+        edits::of(self.results, contract, function).is_some_and(|edit| edits::breaks_rule(self.results, edit))
     }
 
     /// The finding id of the first failing test that is blamed on a function.
@@ -195,8 +194,10 @@ impl<'a> File<'a> {
             );
             let (contract, function) =
                 best_covered(span, source, surveys).filter(|_| !source.is_test || here.first.is_some())?;
-            let verdict = contract.function_verdict(function, here.serious, &self.measured.tests);
-            let verdict = self.unless_rule_is_broken(verdict, contract, std::slice::from_ref(function));
+            let mut verdict = contract.function_verdict(function, here.serious, &self.measured.tests);
+            if !verdict.is_violated() && self.breaks_rule(contract, function) {
+                verdict = Verdict::Violated(edits::BREAKS_RULE.to_owned());
+            }
             let is_inconclusive = verdict.skip().is_some();
             let verdict = verdict.unless_searching(contract.is_searching_assertion(function.definition));
             let title = words::of_function(function, &verdict, here.minor, &contract.evaluations(function.definition));

@@ -23,8 +23,10 @@ mod typing;
 
 use super::client::{settings::ClientSettings, status::Counts};
 use super::documents::Documents;
+use crate::baseline::Texts;
 use baseline_replays::BaselineReplays;
 use bellwether_campaign::{Campaign, Focus};
+use bellwether_diff::Edit;
 use bellwether_source::{
     compile::Unsaved,
     project::{Config, Run},
@@ -86,7 +88,8 @@ pub(super) struct FuzzedProject {
     forgets: bool,
     /// Whether the next build becomes the baseline.
     accepts: Option<bool>,
-    has_accepted_behaviour: bool,
+    /// The sources whose hints the user has accepted.
+    accepted: Option<Arc<Texts>>,
     budget: FuzzingTime,
     /// The pause state last sent to the campaign.
     halted: Option<bool>,
@@ -162,7 +165,7 @@ impl FuzzedProject {
             asked: false,
             forgets: false,
             accepts: None,
-            has_accepted_behaviour: false,
+            accepted: None,
             budget: FuzzingTime::Unlimited,
             halted: None,
             focus: None,
@@ -329,20 +332,26 @@ impl FuzzedProject {
         self.forgets = true;
     }
 
-    /// Makes the next build the baseline or, if `accepts` is false, restores the git revision as the baseline.
+    /// Accepts the hints of all edits in the next build or, if `accepts` is false, undoes that.
     pub(super) fn accept_behaviour(&mut self, accepts: bool) {
         self.accepts = Some(accepts);
     }
 
-    /// Whether the baseline is a build that the user has accepted.
+    /// Whether the user has accepted the hints of a build.
     pub(super) fn has_accepted_behaviour(&self) -> bool {
-        self.has_accepted_behaviour
+        self.accepted.is_some()
     }
 
     /// Refreshes the behaviour diff report, if a diff is running for this build.
     fn update_behaviour(&mut self) {
         if let (Some(campaign), Some((baseline, _))) = (&self.campaign, self.results.behaviour.as_deref()) {
-            self.results_mut().behaviour = Some(Arc::new((baseline.clone(), campaign.diff_report())));
+            let mut report = campaign.diff_report();
+            if let Some(sources) = &self.accepted {
+                let is_accepted =
+                    |edit: &Edit| sources.get(&edit.source.path).is_some_and(|text| edit.is_same_in(text));
+                report.accept_hints(is_accepted, "accepted with all edits");
+            }
+            self.results_mut().behaviour = Some(Arc::new((baseline.clone(), report)));
         }
         self.replay_on_baseline();
     }

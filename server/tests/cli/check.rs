@@ -1,5 +1,6 @@
 //! `bellwether check` fails for what the edits since a revision have broken, and for nothing else.
 
+mod accept;
 mod affected;
 #[cfg(unix)]
 mod beside_forge;

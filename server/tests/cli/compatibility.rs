@@ -5,7 +5,7 @@ mod formats;
 mod mutants;
 
 use crate::{
-    client::{Client, project::Project, uri},
+    client::{Client, poll::poll_until, project::Project, uri},
     report_schema::violations,
     support::{assert_fuzzed, compilers::compiler, files::files},
 };
@@ -280,9 +280,8 @@ fn the_findings_of_a_fleet_load() {
 }
 
 #[test]
-fn accepted_behaviour_is_still_the_baseline() {
+fn accepted_behaviour_is_still_accepted() {
     for release in &RELEASES[FULLY_SAMPLED..] {
-        // The commit equals the work tree, so only the accepted source gives a difference.
         let accepted = std::fs::read_to_string(recorded("accepted/Fees.sol")).unwrap();
         let project = Project::files(&[("Fees.sol", &accepted.replace("fee = to;", "require(to < 9); fee = to;"))]);
         let git = |words: &str| {
@@ -292,6 +291,7 @@ fn accepted_behaviour_is_still_the_baseline() {
             String::from_utf8(output.stdout).unwrap()
         };
         let [.., commit] = ["init", "add .", "commit -m first", "rev-parse HEAD"].map(git);
+        project.write("Fees.sol", &accepted);
         let stored = std::fs::read_to_string(recorded(release).join("accepted-1.json")).unwrap();
         let stored = stored.replace("COMMIT", commit.trim()).replace("ROOT", project.root().to_str().unwrap());
         let cached = project_folder(&project.cache(), &project.root());
@@ -302,8 +302,10 @@ fn accepted_behaviour_is_still_the_baseline() {
         options["diff.enabled"] = json!(true);
         let mut client = Client::open_folder(&project.root(), options);
         client.open(&file);
-        let reverts = |shown: &[Value]| shown.iter().any(|it| it["message"].to_string().contains("now reverts"));
-        client.diagnostics_with(&file, "a difference from the accepted source", reverts);
+        poll_until("the lens of the accepted change", || {
+            let lenses = client.request("textDocument/codeLens", json!({ "textDocument": { "uri": uri(&file) } }));
+            lenses.to_string().contains("behaviour change accepted")
+        });
         client.shut_down_while_fuzzing();
     }
 }

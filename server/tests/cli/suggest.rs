@@ -157,3 +157,25 @@ fn a_project_without_a_contract_exits_with_2_and_a_remedy() {
         assert!(code == 2 && text.contains(remedy), "{text}");
     }
 }
+
+#[test]
+fn an_account_that_only_later_becomes_a_token_is_no_asset() {
+    let source = "pragma solidity ^0.8.20;
+interface IERC20 {
+    function balanceOf(address) external view returns (uint256);
+    function transfer(address, uint256) external returns (bool);
+    function transferFrom(address, address, uint256) external returns (bool);
+}
+contract Silo {
+    address public keeper = msg.sender;
+    IERC20 public immutable grain;
+    uint256 total;
+    constructor(IERC20 token) { grain = token; }
+    function handOver() external { keeper = address(grain); }
+    function put(uint64 amount) external { total += amount; grain.transferFrom(msg.sender, address(this), amount); }
+    function take(uint64 amount) external { total -= amount; grain.transfer(msg.sender, amount); }
+}";
+    let found = suggested(tempfile::tempdir().unwrap().path(), source);
+    let assets = Vec::from_iter(found.iter().map(|(_, text)| text).filter(|text| text.contains("balanceOf")));
+    assert_eq!(assets, ["#invariant grain.balanceOf(address(this)) >= total;"]);
+}

@@ -1,12 +1,17 @@
 //! The behaviour diff in an editor.
 
-use crate::client::{
-    Client,
-    project::{Project, place},
-    uri,
+use crate::{
+    client::{
+        Client,
+        poll::poll_until,
+        position::Encoding,
+        project::{Project, place},
+        uri,
+    },
+    lenses::lenses,
 };
 use serde_json::{Value, json};
-use std::process::Command;
+use std::{fs, path::Path, process::Command};
 
 const SOURCE: &str = "pragma solidity ^0.8.20;
 contract Fees {
@@ -34,8 +39,16 @@ fn is_warning(shown: &[Value]) -> bool {
     matches!(shown, [one] if one["severity"] == 2 && one["message"] == MESSAGE)
 }
 
+/// The code action with this title.
+pub(crate) fn action(client: &mut Client, file: &Path, range: &Value, title: &str) -> Value {
+    let params = json!({ "textDocument": { "uri": uri(file) }, "range": range, "context": { "diagnostics": [] } });
+    let actions = client.request("textDocument/codeAction", params);
+    let found = actions.as_array().unwrap().iter().find(|action| action["title"] == title);
+    found.unwrap_or_else(|| panic!("{title}: {actions}")).clone()
+}
+
 #[test]
-fn without_git_a_change_since_opening_is_shown_pinned_and_accepted() {
+fn without_git_a_change_since_opening_is_shown_and_pinned() {
     let project = Project::files(&[("Fees.sol", SOURCE), ("bellwether.toml", "")]);
     let (mut client, file, unguarded) = (open(&project), project.path("Fees.sol"), SOURCE.replace(GUARD, ""));
     client.status_with(|status| status["contracts"] == 1, "the first build");
@@ -54,13 +67,11 @@ fn without_git_a_change_since_opening_is_shown_pinned_and_accepted() {
 
     let params = json!({ "textDocument": document, "range": range, "context": { "diagnostics": [] } });
     let actions = client.request("textDocument/codeAction", params);
-    for (action, written) in [(0, "expectRevert("), (1, "succeeds"), (3, "bellwether-ignore behaviour:")] {
+    for (action, written) in [(0, "expectRevert("), (1, "succeeds"), (2, "behaviour setFee/access-opened: <why")] {
         client.request("workspace/executeCommand", actions[action]["command"].clone());
         assert!(client.edit().to_string().contains(written), "{written}");
         client.document();
     }
-    client.request("workspace/executeCommand", actions[2]["command"].clone());
-    client.diagnostics_with(&file, "nothing", <[Value]>::is_empty);
     client.shut_down_while_fuzzing();
 }
 
@@ -88,20 +99,66 @@ fn uncommitted_edits_are_compared_with_head_until_they_are_committed() {
 }
 
 #[test]
-fn accepted_behaviour_is_the_baseline_after_a_restart_until_it_is_undone() {
+fn an_acceptance_lapses_with_the_commit_and_a_quick_fix_deletes_it() {
     let project = with_uncommitted_edit();
     let (mut client, file) = (open(&project), project.path("Fees.sol"));
-    client.diagnostics_with(&file, "a warning", is_warning);
-    client.request("workspace/executeCommand", json!({ "command": "bellwether.acceptBehaviour", "arguments": [] }));
-    client.diagnostics_with(&file, "nothing", <[Value]>::is_empty);
+    let range = client.diagnostics_with(&file, "a warning", is_warning)[0]["range"].clone();
+    let accept = action(&mut client, &file, &range, "Accept this change…");
+    client.request("workspace/executeCommand", accept["command"].clone());
+    project.apply(&client.edit());
+    let text = fs::read_to_string(&file).unwrap();
+    let selected = Encoding::Utf16.text_of(&text, &client.document()["selection"]);
+    assert_eq!(selected, "<why this is intended>");
+    let accepted = text.replace(selected, "anyone may set it");
+    client.change(&file, json!([{ "text": accepted }]));
+    client.save(&file, &accepted);
+    poll_until("the lens of the accepted change", || lenses(&mut client, &file).concat().contains("change accepted"));
+
+    git(&project, "commit -am second");
+    let message = "HEAD already has this acceptance, so it covers nothing; delete it";
+    let shown = client.diagnostics_with(&file, "a hint", |shown| matches!(shown, [one] if one["message"] == message));
+    project.apply(&action(&mut client, &file, &shown[0]["range"], "Delete this acceptance")["edit"]);
+    assert_eq!(fs::read_to_string(&file).unwrap(), SOURCE.replace(GUARD, ""));
+    client.shut_down_while_fuzzing();
+}
+
+#[test]
+fn accepting_all_edits_clears_hints_alone_until_they_change_or_it_is_undone() {
+    let rate = |value: &str| {
+        format!(
+            "pragma solidity ^0.8.20;\ncontract Rate {{ function get() external pure returns (uint) {{ return {value}; }} }}"
+        )
+    };
+    let project = Project::files(&[("Fees.sol", SOURCE), ("Rate.sol", &rate("1")), ("bellwether.toml", "")]);
+    ["init", "add .", "commit -m first"].into_iter().for_each(|words| git(&project, words));
+    project.write("Fees.sol", &SOURCE.replace(GUARD, ""));
+    project.write("Rate.sol", &rate("2"));
+    let [fees, file] = ["Fees.sol", "Rate.sol"].map(|name| project.path(name));
+    let is_hint = |shown: &[Value]| matches!(shown, [one] if one["severity"] == 4 && one["code"] == "behaviour");
+    let is_accepted = |client: &mut Client| lenses(client, &file).concat().contains("change accepted");
+
+    let mut client = open(&project);
+    client.open(&file);
+    let range = client.diagnostics_with(&file, "a hint", is_hint)[0]["range"].clone();
+    let accept = action(&mut client, &file, &range, "Accept the hints of all edits");
+    client.request("workspace/executeCommand", accept["command"].clone());
+    poll_until("the accepted hint", || is_accepted(&mut client));
     client.shut_down_while_fuzzing();
 
-    project.write("Fees.sol", SOURCE);
     let mut client = open(&project);
-    let reverts_again = |shown: &[Value]| shown.iter().any(|it| it["message"].to_string().contains("now reverts"));
-    client.diagnostics_with(&file, "a difference from the accepted version", reverts_again);
+    client.open(&file);
+    client.diagnostics_with(&fees, "the warning in the other file", is_warning);
+    poll_until("the accepted hint after a restart", || is_accepted(&mut client));
+    client.change(&file, json!([{ "text": rate("3") }]));
+    client.save(&file, &rate("3"));
+    client.diagnostics_with(&file, "the hint of a later edit", is_hint);
+    client.change(&file, json!([{ "text": rate("2") }]));
+    client.save(&file, &rate("2"));
+    poll_until("the accepted code again", || is_accepted(&mut client));
     client.request("workspace/executeCommand", json!({ "command": "bellwether.undoAcceptance", "arguments": [] }));
-    client.diagnostics_with(&file, "no difference from the commit", <[Value]>::is_empty);
+    client.diagnostics_with(&file, "the first hint", |shown| {
+        is_hint(shown) && shown[0]["message"].to_string().contains("returns 2")
+    });
     client.shut_down_while_fuzzing();
 }
 
@@ -145,7 +202,7 @@ fn a_new_function_gets_no_lens_of_the_diff() {
     project.write("Fees.sol", &SOURCE.replace(GUARD, "").replace("    function setFee", added));
     let (mut client, file) = (open(&project), project.path("Fees.sol"));
     client.diagnostics_with(&file, "the changed behaviour", |shown| shown.iter().any(|it| it["code"] == "behaviour"));
-    let lenses = crate::lenses::lenses(&mut client, &file).join("\n");
+    let lenses = lenses(&mut client, &file).join("\n");
     assert!(lenses.contains("behaviour changed") && !lenses.contains("not compared"), "{lenses}");
     client.shut_down_while_fuzzing();
 }

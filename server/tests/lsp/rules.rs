@@ -1,7 +1,7 @@
 //! The rules of the last commit in an editor.
 
 use crate::{
-    behaviour::git,
+    behaviour::{action, git},
     client::{
         Client,
         poll::poll_until,
@@ -47,7 +47,10 @@ fn a_broken_rule_is_a_warning_at_the_edit_and_can_be_kept_as_an_annotation() {
 
     poll_until("the lens of the broken rule", || {
         let lenses = client.request("textDocument/codeLens", json!({ "textDocument": { "uri": uri(&file) } }));
-        lenses.to_string().matches("✗ breaks a rule of the baseline").count() == 2
+        let titles = Vec::from_iter(lenses.as_array().unwrap().iter().map(|lens| lens["command"]["title"].to_string()));
+        let marked = Vec::from_iter(titles.iter().filter(|title| title.contains('✗')));
+        matches!(&marked[..], [only] if only.contains("breaks a rule of the baseline"))
+            && titles[0].contains("an edit to review")
     });
 
     let params = json!({ "textDocument": { "uri": uri(&file) }, "range": range, "context": { "diagnostics": [] } });
@@ -58,6 +61,49 @@ fn a_broken_rule_is_a_warning_at_the_edit_and_can_be_kept_as_an_annotation() {
     client.document();
     project.apply(&action("Keep the rule as an annotation")["edit"]);
     assert!(fs::read_to_string(&file).unwrap().contains("#invariant sum(held) == total;\ncontract Bank"));
+    client.shut_down_while_fuzzing();
+}
+
+#[test]
+fn each_broken_rule_of_a_function_has_its_own_warning_and_acceptance() {
+    let source =
+        SOURCE.replace("uint total;", "uint total; bool paused; function pause(bool on) external { paused = on; }");
+    let source = source.replace("held[msg.sender] -= amount;", "require(!paused); held[msg.sender] -= amount;");
+    let project = Project::files(&[("Bank.sol", &source), ("bellwether.toml", "")]);
+    ["init", "add .", "commit -m first"].into_iter().for_each(|words| git(&project, words));
+    project.write(
+        "Bank.sol",
+        &source.replace("require(!paused); ", "").replace("total -= amount;", "total -= amount / 2;"),
+    );
+    let mut options = project.options();
+    options["diff.enabled"] = json!(true);
+    let mut client = Client::open_folder(&project.root(), options);
+    let file = project.path("Bank.sol");
+    client.open(&file);
+    let is_lock = |shown: &Value| shown["severity"] == 2 && shown["message"].to_string().contains("while paused");
+    let has_both = |shown: &[Value]| shown.iter().any(is_lock) && shown.iter().any(|it| it["message"] == MESSAGE);
+    let shown = client.diagnostics_with(&file, "two warnings", has_both);
+
+    let accept = action(&mut client, &file, &shown[0]["range"], "Accept this change (sum-held-total)…");
+    client.request("workspace/executeCommand", accept["command"].clone());
+    project.apply(&client.edit());
+    client.document();
+    let accepted = fs::read_to_string(&file).unwrap().replace("<why this is intended>", "half stays booked");
+    client.change(&file, json!([{ "text": accepted }]));
+    client.save(&file, &accepted);
+    client.diagnostics_with(
+        &file,
+        "the other warning, a line lower",
+        |now| matches!(now, [only] if is_lock(only) && only["range"]["start"]["line"] == 7),
+    );
+    let hover = json!({ "line": 7, "character": 10 });
+    poll_until("the accepted change in the hover", || {
+        let hover = client.request("textDocument/hover", place(&file, &hover)).to_string();
+        hover.contains("ignored: half stays booked") && hover.contains("`paused`")
+    });
+    let params = json!({ "textDocument": { "uri": uri(&file) }, "range": { "start": hover, "end": hover }, "context": { "diagnostics": [] } });
+    let actions = client.request("textDocument/codeAction", params).to_string();
+    assert!(actions.contains("lock-paused") && !actions.contains("sum-held-total"), "{actions}");
     client.shut_down_while_fuzzing();
 }
 
@@ -113,7 +159,7 @@ contract Pool {
     let range = &shown.iter().find(|diagnostic| is_warning(diagnostic)).unwrap()["range"];
     let params = json!({ "textDocument": { "uri": uri(&file) }, "range": range, "context": { "diagnostics": [] } });
     let actions = client.request("textDocument/codeAction", params).to_string();
-    assert!(actions.contains("Ignore this change") && !actions.contains("Write a test"), "{actions}");
+    assert!(actions.contains("Accept this change") && !actions.contains("Write a test"), "{actions}");
     client.shut_down_while_fuzzing();
 }
 

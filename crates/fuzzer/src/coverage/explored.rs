@@ -1,6 +1,7 @@
 //! Copies the corpus of a contract's sessions, for analyses that run beside the campaign.
 
 use super::survey::ContractSurvey;
+use bellwether_finding::Finding;
 use bellwether_rules::Explored;
 use bellwether_search::corpus::Shared;
 use bellwether_world::input::Sequence;
@@ -25,5 +26,11 @@ impl ContractSurvey {
             Explored { harness: session.harness.clone(), sequences }
         });
         worlds.collect()
+    }
+
+    /// The errors and warnings in those worlds.
+    pub fn serious_findings(&self) -> Vec<Arc<Finding>> {
+        let findings = self.sessions.iter().filter_map(Weak::upgrade).flat_map(|session| session.findings());
+        findings.filter(|finding| finding.is_serious()).collect()
     }
 }

@@ -3,7 +3,7 @@
 use super::verdict::{MIN_WITNESSES, Verdict};
 use crate::{
     call::ObservedCall,
-    terms::{Sort, TermId, Terms},
+    terms::{Origin, Sort, TermId, Terms},
     values::Values,
 };
 use bellwether_oracle::experiment::Amount;
@@ -107,7 +107,7 @@ impl Comparison {
 
     /// Whether the calls that kept it show that it is no coincidence.
     pub(crate) fn is_convincing(&self, terms: &Terms, calls: &[&ObservedCall]) -> bool {
-        if self.operator == Operator::AtLeast && calls.iter().any(|call| self.outpaces_debt(call)) {
+        if self.operator == Operator::AtLeast && calls.iter().any(|call| self.outpaces_debt(terms, call)) {
             return false;
         }
         let witnesses = calls.iter().filter(|call| self.is_witness(terms, call));
@@ -116,9 +116,17 @@ impl Comparison {
         values.len() >= if is_bound { 1 } else { MIN_WITNESSES }
     }
 
-    /// Shares start at one for each asset, and part from it later.
-    fn outpaces_debt(&self, call: &ObservedCall) -> bool {
-        self.changes(call).is_some_and(|(asset, debt)| !debt.is_zero() && asset.unsigned_abs() > debt.unsigned_abs())
+    /// Shares start at one for each asset, and part from it later. Ether that comes in shows nothing of that, since a payable
+    /// function takes any amount.
+    fn outpaces_debt(&self, terms: &Terms, call: &ObservedCall) -> bool {
+        let Some((asset, debt)) = self.changes(call) else { return false };
+        let is_stray_ether = asset.is_positive() && matches!(terms.get(self.left).origin, Origin::Ether);
+        !is_stray_ether && !debt.is_zero() && asset.unsigned_abs() > debt.unsigned_abs()
+    }
+
+    /// Whether the changes of a call alone keep it, whatever the state was before. `None` for a deployment.
+    pub(crate) fn holds_for_changes(&self, call: &ObservedCall) -> Option<bool> {
+        self.holds(&call.after.since(call.before.as_ref()?))
     }
 
     fn changes(&self, call: &ObservedCall) -> Option<(Amount, Amount)> {

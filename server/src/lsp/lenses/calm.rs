@@ -50,7 +50,7 @@ impl Calm<'_> {
             return Some(PENDING.to_owned());
         }
         let verdict = if contract.has_passed(function) { brief(verdict) } else { UNREACHED.to_owned() };
-        Some(if edit.changes.is_empty() { verdict } else { format!("{verdict} · behaviour changed") })
+        Some(if edit.open_changes().next().is_none() { verdict } else { format!("{verdict} · behaviour changed") })
     }
 
     fn is_pending(&self, contract: &ContractSurvey) -> bool {

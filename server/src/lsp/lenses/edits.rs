@@ -5,6 +5,7 @@ use bellwether_diff::EditReport;
 use bellwether_fuzzer::{ContractSurvey, FunctionSurvey};
 
 pub(super) const BREAKS_RULE: &str = "breaks a rule of the baseline";
+pub(super) const TO_REVIEW: &str = "an edit to review";
 
 /// The report on a function, if it is edited.
 pub(super) fn of<'a>(

@@ -1,4 +1,4 @@
-//! Stores the sources whose behaviour the user accepted, so that they stay the baseline after a restart.
+//! Stores the sources whose behaviour the user accepted, so that their hints stay hidden after a restart.
 
 use crate::{baseline::Texts, user_file};
 use bellwether_finding::NewerFormat;
@@ -17,7 +17,7 @@ const FORMAT: u64 = 1;
 
 #[derive(Serialize, Deserialize)]
 struct Accepted {
-    /// The commit that the accepted sources replace as the baseline.
+    /// The commit that the accepted sources were compared with.
     commit: String,
     texts: BTreeMap<PathBuf, String>,
 }
@@ -26,10 +26,13 @@ fn file(project: &Project) -> PathBuf {
     project_folder(&cache_folder(project), &project.root).join(format!("accepted-{FORMAT}.json"))
 }
 
-/// Stores a build's sources, excluding dependencies. A failure is only logged: the acceptance is then lost on restart.
-pub(super) fn store(project: &Project, commit: &str, build: &Build) {
+/// Returns a build's sources, excluding dependencies, and stores them if there is a commit. A failure is only logged: the
+/// acceptance is then lost on restart.
+pub(super) fn store(project: &Project, commit: Option<&str>, build: &Build) -> Texts {
     let own = build.sources.iter().filter(|source| !source.foreign && source.path.is_file());
-    let texts = own.map(|source| (source.path.clone(), source.text.to_string())).collect();
+    let sources = Texts::from_iter(own.map(|source| (source.path.clone(), source.text.clone())));
+    let Some(commit) = commit else { return sources };
+    let texts = sources.iter().map(|(path, text)| (path.clone(), text.to_string())).collect();
     let file = file(project);
     let write = || {
         fs::create_dir_all(file.parent().unwrap_or(&file))?;
@@ -38,6 +41,7 @@ pub(super) fn store(project: &Project, commit: &str, build: &Build) {
     if let Err(error) = write() {
         tracing::warn!("cannot write {}: {error}; the behaviour is accepted until the server stops", file.display());
     }
+    sources
 }
 
 /// Deletes the accepted sources, if any.
@@ -45,7 +49,7 @@ pub(super) fn forget(project: &Project) {
     let _ = fs::remove_file(file(project));
 }
 
-/// Loads the sources accepted in place of `commit`. Deletes sources that were accepted for a different commit.
+/// Loads the sources that were accepted on top of `commit`. Deletes sources that were accepted for a different commit.
 pub(super) fn load(project: &Project, commit: &str) -> Option<Texts> {
     let file = file(project);
     warn_of_newer_formats(&file);

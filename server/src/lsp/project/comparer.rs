@@ -6,9 +6,10 @@ use super::{
     event::{EventSink, ProjectEvent},
     learner::{EditedContracts, Learner, Lesson},
 };
-use crate::baseline::{self, Baseline, RuleCache};
+use crate::baseline::{self, Baseline, RuleCache, Texts};
 use anyhow::{Result, anyhow};
 use bellwether_campaign::Campaign;
+use bellwether_diff::StaleAcceptance;
 use bellwether_source::{
     compile::{Build, Compiler, Timeouts, Toolchain, cache_folder},
     project::Project,
@@ -29,8 +30,6 @@ const POLL: Duration = Duration::from_secs(3);
 /// How long a comparison waits after a rebase, so that the tests answer first. Heuristic.
 const HEAD_START: Duration = Duration::from_millis(200);
 
-const ACCEPTED: &str = "the accepted behaviour";
-
 /// A build to compare.
 pub(super) struct Job {
     pub(super) project: Arc<Project>,
@@ -39,7 +38,7 @@ pub(super) struct Job {
     pub(super) trusted: bool,
     /// Whether the campaign was rebased, which ends its comparison.
     pub(super) rebased: bool,
-    /// `Some(true)` makes this build the baseline; `Some(false)` discards the accepted baseline.
+    /// `Some(true)` accepts the hints of all edits in this build; `Some(false)` undoes that.
     pub(super) accept: Option<bool>,
 }
 
@@ -51,6 +50,10 @@ pub(super) struct Comparer {
     learner: Sender<Lesson>,
     /// The baseline, with the commit that the revision resolved to at the time.
     baseline: Option<(Option<String>, Baseline)>,
+    /// The sources whose hints the user has accepted, until the revision moves.
+    accepted: Option<Arc<Texts>>,
+    /// The comments that were last reported as covering nothing.
+    stale: Vec<StaleAcceptance>,
     /// The id of the baseline build in use, or the error that prevents comparison.
     current: Result<Option<String>, String>,
 }
@@ -59,7 +62,15 @@ impl Comparer {
     /// Starts the thread, which exits when the returned sender is dropped.
     pub(super) fn start(workspace: PathBuf, events: EventSink) -> std::io::Result<Sender<Job>> {
         let (send, jobs) = channel();
-        let comparer = Self { workspace, events, learner: Learner::start()?, baseline: None, current: Ok(None) };
+        let comparer = Self {
+            workspace,
+            events,
+            learner: Learner::start()?,
+            baseline: None,
+            accepted: None,
+            stale: Vec::new(),
+            current: Ok(None),
+        };
         std::thread::Builder::new().name("baseline".to_owned()).spawn(move || comparer.work(&jobs))?;
         Ok(send)
     }
@@ -69,7 +80,7 @@ impl Comparer {
         loop {
             self.compare(&job);
             // A commit also ends an acceptance that no edit has followed.
-            let depends_on_commit = self.current != Ok(None) || self.is_accepted();
+            let depends_on_commit = self.current != Ok(None) || self.accepted.is_some();
             let may_move = depends_on_commit && matches!(self.baseline, Some((Some(_), _)));
             job = match jobs.recv_timeout(if may_move { POLL } else { Duration::MAX }) {
                 Ok(next) => next,
@@ -86,11 +97,12 @@ impl Comparer {
     }
 
     fn compare(&mut self, job: &Job) {
-        let was_accepted = self.is_accepted();
+        let was_accepted = self.accepted.clone();
         let started = catch_unwind(AssertUnwindSafe(|| self.restart(job)));
-        if self.is_accepted() != was_accepted {
-            self.events.emit(ProjectEvent::Accepted(!was_accepted));
+        if self.accepted.as_ref().map(Arc::as_ptr) != was_accepted.as_ref().map(Arc::as_ptr) {
+            self.events.emit(ProjectEvent::Accepted(self.accepted.clone()));
         }
+        self.report_stale_acceptances(&job.build);
         let started = started.unwrap_or_else(|_| Err(anyhow!("internal error; see the log")));
         let now = started.map_err(|error| format!("{error:#}"));
         if now != self.current
@@ -108,8 +120,12 @@ impl Comparer {
         self.current = now;
     }
 
-    fn is_accepted(&self) -> bool {
-        self.baseline.as_ref().is_some_and(|(_, baseline)| baseline.name == ACCEPTED)
+    fn report_stale_acceptances(&mut self, build: &Build) {
+        let stale = self.baseline.as_ref().map(|(_, baseline)| baseline.stale_acceptances(build)).unwrap_or_default();
+        if stale != self.stale {
+            self.events.emit(ProjectEvent::StaleAcceptances(stale.clone()));
+            self.stale = stale;
+        }
     }
 
     /// Starts a comparison unless an up-to-date one is running. Returns the baseline build's id; `None` if nothing was
@@ -154,28 +170,27 @@ impl Comparer {
         }
     }
 
-    /// Chooses the baseline. In order of preference: the accepted build (until the revision moves), the revision, the
-    /// first build.
+    /// Chooses the baseline: the revision, or else the first build. Also brings the accepted sources up to date.
     fn choose(&mut self, job: &Job) -> Result<&mut Baseline> {
         let Job { project, build, trusted, accept, .. } = job;
         let revision = project.diff_settings().base.as_deref().unwrap_or("HEAD");
         let commit = baseline::commit(project, revision, *trusted);
         let key = commit.as_ref().ok().cloned();
-        let read = |commit: String| match accepted::load(project, &commit) {
-            Some(texts) => Ok(Baseline::of_texts(ACCEPTED, texts)),
-            None => Baseline::of_commit(project, revision, &commit, *trusted),
-        };
-        if *accept == Some(false) {
-            accepted::forget(project);
-            self.baseline.take_if(|(_, baseline)| baseline.name == ACCEPTED);
-        }
-        let chosen = match self.baseline.take() {
-            _ if *accept == Some(true) => {
-                key.iter().for_each(|commit| accepted::store(project, commit, build));
-                Baseline::of_build(ACCEPTED, build)
+        let known = self.baseline.take().filter(|(known, _)| *known == key && (key.is_some() || revision == "HEAD"));
+        match accept {
+            Some(true) => self.accepted = Some(Arc::new(accepted::store(project, key.as_deref(), build))),
+            Some(false) => {
+                accepted::forget(project);
+                self.accepted = None;
             }
-            Some((known, baseline)) if known == key && (key.is_some() || revision == "HEAD") => baseline,
-            _ => match commit.and_then(read) {
+            None if known.is_none() => {
+                self.accepted = key.as_ref().and_then(|commit| accepted::load(project, commit)).map(Arc::new);
+            }
+            None => {}
+        }
+        let chosen = match known {
+            Some((_, baseline)) => baseline,
+            None => match commit.and_then(|commit| Baseline::of_commit(project, revision, &commit, *trusted)) {
                 Err(_) if revision == "HEAD" => Baseline::of_build("the project as it was opened", build),
                 read => read?,
             },

@@ -1,6 +1,8 @@
 //! A [`ProjectEvent`] comes from a project's builder thread or fuzzing threads.
 
 use super::{build::Built, measured::Measured, mutation::Mutated};
+use crate::baseline::Texts;
+use bellwether_diff::StaleAcceptance;
 use bellwether_finding::Finding;
 use bellwether_fuzzer as fuzz;
 use bellwether_source::compile::CompilerEvent;
@@ -23,8 +25,10 @@ pub(crate) enum ProjectEvent {
     Compiler(CompilerEvent),
     /// The build with id `build` is compared with the named `baseline`; `None` means no comparison.
     Comparing { build: String, baseline: Option<String> },
-    /// The baseline has become a build that the user accepted, or no longer is one.
-    Accepted(bool),
+    /// The user has accepted the hints of these sources; `None` once that has ended.
+    Accepted(Option<Arc<Texts>>),
+    /// The comments that accept nothing have changed.
+    StaleAcceptances(Vec<StaleAcceptance>),
     /// The comparison found or shrank a change.
     BehaviourChanged,
     /// The calls of new findings were run on the baseline.

@@ -50,10 +50,11 @@ impl FuzzedProject {
                     self.update_behaviour();
                 }
             }
-            ProjectEvent::Accepted(is_accepted) => {
-                self.has_accepted_behaviour = is_accepted;
-                return false;
+            ProjectEvent::Accepted(sources) => {
+                self.accepted = sources;
+                self.update_behaviour();
             }
+            ProjectEvent::StaleAcceptances(stale) => self.results_mut().stale_acceptances = stale.into(),
             ProjectEvent::BehaviourChanged => self.update_behaviour(),
             ProjectEvent::ReplayedOnBaseline { generation, replays } => {
                 if generation == self.generation {

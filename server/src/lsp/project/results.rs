@@ -11,7 +11,7 @@ use crate::lsp::{
     documents::{Documents, TrackedRange},
 };
 use bellwether_campaign::IdleIgnore;
-use bellwether_diff::{DiffReport, Edit, EditReport};
+use bellwether_diff::{DiffReport, Edit, EditReport, StaleAcceptance};
 use bellwether_finding::{Finding, Pattern, distinct, patterns};
 use bellwether_fuzzer::{FurthestCall, Remark, Survey};
 use bellwether_mutate::{Mutant, Outcome};
@@ -64,6 +64,8 @@ pub(crate) struct Results {
     pub(crate) behaviour: Option<Arc<(String, DiffReport)>>,
     /// That of the build before, until this one is compared.
     pub(super) earlier_behaviour: Option<Arc<(String, DiffReport)>>,
+    /// The comments that accept nothing.
+    pub(crate) stale_acceptances: Arc<[StaleAcceptance]>,
     /// Whether the client wants `calm` unless the user sets it.
     pub(super) is_calm_by_default: bool,
     /// Whether the last save still has its share of the search.

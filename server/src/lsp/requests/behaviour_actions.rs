@@ -1,13 +1,15 @@
-//! Code actions for a behaviour change: write a test for the old or new behaviour, accept the change, suppress its
-//! warning, or keep the rule that it breaks as an annotation.
+//! Code actions for a behaviour change: write a test for the old or new behaviour, accept the change or the hints of all edits,
+//! keep the rule that it breaks as an annotation, or delete an acceptance that covers nothing.
 
 use super::{
-    ignore::{WrittenIgnore, ignore_at},
+    file_edits,
+    ignore::PLACEHOLDER,
+    quick_fix::quick_fix,
     regression_test::{WrittenTest, shown as open, verified},
     suggestions::insertion,
 };
 use crate::lsp::{
-    behaviour::{Shown, shown},
+    behaviour::{Shown, shown, stale},
     client::{
         command::{Control, IGNORE_CHANGE, PIN_BEHAVIOUR},
         outbox::Outgoing,
@@ -15,60 +17,94 @@ use crate::lsp::{
     project::results::Results,
     view::View,
 };
-use bellwether_diff::{Change, ChangeKind, Version};
-use bellwether_finding::BEHAVIOUR;
+use bellwether_diff::{Change, ChangeKind, Declaration, Version};
 use bellwether_rules::Suggestion;
-use bellwether_source::project::Level;
+use bellwether_source::{
+    compile::{LineIndex, Source, Span},
+    project::Level,
+};
 use serde_json::{Value, json};
 use std::path::Path;
-use tower_lsp_server::ls_types::{CodeAction, CodeActionKind, CodeActionOrCommand, Command, Range, WorkspaceEdit};
+use tower_lsp_server::ls_types::{
+    CodeAction, CodeActionKind, CodeActionOrCommand, Command, Position, Range, TextEdit, WorkspaceEdit,
+};
 
-/// The actions on the changes at a range. All are commands, so nothing is generated until one is chosen.
+/// The actions on the changes at a range. Tests are commands, so none is generated until it is chosen.
 pub(super) fn actions(view: &View, results: &Results, path: &Path, range: Range) -> Vec<CodeActionOrCommand> {
-    let here = shown(results, &view.documents, path).into_iter().filter(|shown| shown.is_on(range));
-    here.flat_map(|shown| of_edit(view, &shown)).collect()
+    let mut actions = deletions(view, results, path, range);
+    for shown in shown(results, &view.documents, path).iter().filter(|shown| shown.is_on(range)) {
+        let marked = shown.marked();
+        for change in &marked {
+            // With several warnings on a line, each action says which one it is for.
+            let label = change.name.split_once('/').filter(|_| marked.len() > 1);
+            let label = label.map(|(_, what)| format!(" ({what})")).unwrap_or_default();
+            actions.extend(of_change(view, shown, change, &label));
+        }
+    }
+    actions
 }
 
-fn of_edit(view: &View, shown: &Shown<'_>) -> Vec<CodeActionOrCommand> {
-    let (change, edits) = (shown.changes[0], view.capabilities.apply_edit);
-    let old_behaviour = if change.kind == ChangeKind::BrokenRule {
-        "Write a test for the rule"
-    } else {
-        "Write a test for the old behaviour"
+fn of_change(view: &View, shown: &Shown<'_>, change: &Change, label: &str) -> Vec<CodeActionOrCommand> {
+    let mut commands = Vec::new();
+    let mut offer = |title: String, command: &str, arguments: Vec<Value>| {
+        commands.push(Command { title, command: command.to_owned(), arguments: Some(arguments) });
     };
-    let has_test = edits && change.why_no_test().is_none();
-    let all = [
-        (has_test, old_behaviour, PIN_BEHAVIOUR, vec![json!(change.id), json!("before")]),
-        (has_test, "Write a test for the new behaviour", PIN_BEHAVIOUR, vec![json!(change.id), json!("after")]),
-        (true, "Accept the behaviour of all edits", Control::AcceptBehaviour.name(), Vec::new()),
-        (edits && change.level == Level::Warning, "Ignore this change…", IGNORE_CHANGE, vec![json!(change.id)]),
-    ];
-    let offered = all.into_iter().filter(|(is_offered, ..)| *is_offered).map(|(_, title, command, arguments)| {
-        let command = Command { title: title.to_owned(), command: command.to_owned(), arguments: Some(arguments) };
+    if view.capabilities.apply_edit {
+        if change.why_no_test().is_none() {
+            let old = if change.kind == ChangeKind::BrokenRule { "the rule" } else { "the old behaviour" };
+            for (subject, version) in [(old, "before"), ("the new behaviour", "after")] {
+                offer(
+                    format!("Write a test for {subject}{label}"),
+                    PIN_BEHAVIOUR,
+                    vec![json!(change.id), json!(version)],
+                );
+            }
+        }
+        offer(format!("Accept this change{label}…"), IGNORE_CHANGE, vec![json!(change.id)]);
+    }
+    if change.level == Level::Hint {
+        offer("Accept the hints of all edits".to_owned(), Control::AcceptBehaviour.name(), Vec::new());
+    }
+    let offered = commands.into_iter().map(|command| {
         if !view.capabilities.code_action_literals {
             return CodeActionOrCommand::Command(command);
         }
         CodeActionOrCommand::CodeAction(CodeAction {
-            title: title.to_owned(),
+            title: command.title.clone(),
             kind: Some(CodeActionKind::QUICKFIX),
-            diagnostics: Some(vec![shown.diagnostic()]),
+            diagnostics: Some(vec![shown.diagnostic(change)]),
             command: Some(command),
             ..CodeAction::default()
         })
     });
-    offered.chain(shown.changes.iter().find_map(|change| keep_rule(view, shown, change))).collect()
+    offered.chain(keep_rule(view, shown, change, label)).collect()
+}
+
+/// The quick fixes that delete the acceptances on the lines of a range which cover nothing.
+fn deletions(view: &View, results: &Results, path: &Path, range: Range) -> Vec<CodeActionOrCommand> {
+    if !view.capabilities.code_action_literals {
+        return Vec::new();
+    }
+    let mut here = stale(results, &view.documents, path);
+    here.retain(|(_, shown)| shown.range.start.line <= range.end.line && range.start.line <= shown.range.end.line);
+    let actions = here.into_iter().filter_map(|(acceptance, _)| {
+        let place = view.documents.locate(path, &acceptance.text, acceptance.removal?, results.text_on_disk(path))?;
+        let deletion = TextEdit::new(place.unedited()?, String::new());
+        quick_fix(view, path, "Delete this acceptance".to_owned(), vec![deletion])
+    });
+    actions.collect()
 }
 
 /// The quick fix that writes a broken rule above its contract.
-fn keep_rule(view: &View, shown: &Shown<'_>, change: &Change) -> Option<CodeActionOrCommand> {
+fn keep_rule(view: &View, shown: &Shown<'_>, change: &Change, label: &str) -> Option<CodeActionOrCommand> {
     let annotation = change.annotation().filter(|_| view.capabilities.code_action_literals)?;
     let (build, contract) = (&change.harness.build, change.harness.compiled());
     let suggestion = Suggestion::new(build, (contract.source, contract.span), "", annotation.to_owned(), 0)?;
     let (uri, edit) = insertion(view, build, &suggestion)?;
     Some(CodeActionOrCommand::CodeAction(CodeAction {
-        title: "Keep the rule as an annotation".to_owned(),
+        title: format!("Keep the rule as an annotation{label}"),
         kind: Some(CodeActionKind::QUICKFIX),
-        diagnostics: Some(vec![shown.diagnostic()]),
+        diagnostics: Some(vec![shown.diagnostic(change)]),
         edit: Some(WorkspaceEdit::new([(uri, vec![edit])].into())),
         ..CodeAction::default()
     }))
@@ -103,10 +139,29 @@ pub(super) fn pin(view: &View, arguments: &[Value]) -> Result<Outgoing, String> 
     Ok(Outgoing::ApplyEdit(Box::new(edit), view.capabilities.show_document.then(|| open(uri, function))))
 }
 
-/// Asks the client to write an ignore comment above the edited function.
-pub(super) fn ignore(view: &View, arguments: &[Value]) -> Result<Outgoing, String> {
-    let (results, Change { edit, .. }) = find(view, arguments)?;
-    let WrittenIgnore { edit, uri, reason } =
-        ignore_at(&view.documents, view.capabilities, results, (&edit.source, edit.head), BEHAVIOUR)?;
+/// Asks the client to write the comment that accepts a change, and to select the placeholder for its reason.
+pub(super) fn accept(view: &View, arguments: &[Value]) -> Result<Outgoing, String> {
+    let (results, change) = find(view, arguments)?;
+    let Source { path, text, .. } = &*change.edit.source;
+    let declaration = Declaration::of_change(text, &change.name).ok_or("the edited code is gone")?;
+    let first_letter = Span::new(declaration.start, declaration.start + 1);
+    let place = view.documents.locate(path, text, first_letter, results.text_on_disk(path));
+    let at = place.and_then(|place| place.unedited()).ok_or("the function was edited: save the file first")?.start;
+    let comment = declaration.acceptance(text, &change.name, PLACEHOLDER);
+    let reason = placeholder_range(&comment, at);
+
+    let uri = view.documents.uri(path).ok_or("the edited file has no URI")?;
+    let version = view.documents.get(path).map(|document| document.version);
+    let edit = TextEdit::new(Range::new(at, at), comment);
+    let edit = file_edits::insertion(uri.clone(), version, edit, false, view.capabilities);
     Ok(Outgoing::ApplyEdit(Box::new(edit), view.capabilities.show_document.then(|| open(uri, reason))))
+}
+
+/// Where the placeholder of a comment is once that is inserted at a position. The comment is ASCII.
+fn placeholder_range(comment: &str, at: Position) -> Range {
+    let mut lines = (0..).zip(LineIndex::split(comment));
+    let (line, offset) =
+        lines.find_map(|(line, text)| Some((line, text.find(PLACEHOLDER)? as u32))).unwrap_or_default();
+    let start = Position::new(at.line + line, if line == 0 { at.character + offset } else { offset });
+    Range::new(start, Position::new(start.line, start.character + PLACEHOLDER.len() as u32))
 }

@@ -30,7 +30,7 @@ pub(crate) fn execute_command(view: &View, params: &ExecuteCommandParams) -> Res
         WRITE_IGNORE => write_ignore(view, &params.arguments),
         PIN_BEHAVIOUR => behaviour_actions::pin(view, &params.arguments),
         WRITE_MUTANT_TEST => mutant_actions::write_test(view, &params.arguments),
-        IGNORE_CHANGE => behaviour_actions::ignore(view, &params.arguments),
+        IGNORE_CHANGE => behaviour_actions::accept(view, &params.arguments),
         EXPLAIN => match &params.arguments[..] {
             [Value::String(text)] => Ok(Outgoing::Show(MessageType::INFO, text.clone())),
             _ => Err("the argument must be one text".to_owned()),

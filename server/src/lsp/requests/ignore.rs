@@ -9,7 +9,7 @@ use ropey::Rope;
 use tower_lsp_server::ls_types::{Position, Range, TextEdit, Uri, WorkspaceEdit};
 
 /// The placeholder for the reason.
-const PLACEHOLDER: &str = "<why this is intended>";
+pub(super) const PLACEHOLDER: &str = "<why this is intended>";
 
 /// An ignore comment, ready to be inserted.
 pub(crate) struct WrittenIgnore {
@@ -27,19 +27,10 @@ pub(crate) fn ignore(
     finding: &Finding,
 ) -> Result<WrittenIgnore, String> {
     let source = finding.harness.build.source(finding.place().source);
-    ignore_at(documents, capabilities, results, (source, finding.span), finding.violation.oracle)
-}
-
-/// The edit that ignores `oracle` at a span of a compiled source.
-pub(super) fn ignore_at(
-    documents: &Documents,
-    capabilities: Capabilities,
-    results: &Results,
-    (source, span): (&Source, Span),
-    oracle: &str,
-) -> Result<WrittenIgnore, String> {
-    let Source { path, text: compiled, .. } = source;
-    let range = documents.locate(path, compiled, span, results.text_on_disk(path)).and_then(|place| place.unedited());
+    let oracle = finding.violation.oracle;
+    let Source { path, text: compiled, .. } = &**source;
+    let range =
+        documents.locate(path, compiled, finding.span, results.text_on_disk(path)).and_then(|place| place.unedited());
     let range = range.ok_or("the finding's lines were edited: save the file first")?;
     let document = documents.get(path);
     let on_disk = || results.text_on_disk(path).unwrap_or(compiled).to_owned();

@@ -1,8 +1,7 @@
 //! The check against the rules that the base has kept.
 
-use super::{assert_says, check, report};
-use crate::{base::Repository, report_schema::violations, support::executable};
-use std::fs;
+use super::{accept::accept, assert_says, check, report};
+use crate::{base::Repository, report_schema::violations};
 
 const BANK: &str = "contract Bank {
     mapping(address => uint) held;
@@ -16,23 +15,18 @@ const BANK: &str = "contract Bank {
 }";
 const DEBIT: &str = "total -= amount;";
 
-fn accept(repository: &Repository, place: &str, reason: &str) -> (i32, String) {
-    let output = executable().args(["accept", place, reason]).current_dir(repository.0.root()).output().unwrap();
-    (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
-}
-
 #[test]
 fn a_broken_rule_fails_it_until_one_command_accepts_the_change() {
     let repository = Repository::of(&[("src/Bank.sol", BANK)]);
     repository.edit("src/Bank.sol", DEBIT, "total -= amount / 2;");
     let message = "warning[broken-rule]: `take` breaks `sum(held) == total`, which held at HEAD";
-    assert_says(check(&repository, ""), 1, &[message, "bellwether accept src/Bank.sol:8 "]);
+    assert_says(check(&repository, ""), 1, &[message, "bellwether accept src/Bank.sol:take/sum-held-total "]);
     assert_eq!(violations(&report(&repository, "")), "");
 
-    assert_says(accept(&repository, "src/Bank.sol:8", "half stays booked"), 0, &["Accepted the changes of `take`"]);
+    assert_says(accept(&repository, "src/Bank.sol:8", "half stays booked"), 0, &["Accepted take/sum-held-total"]);
     // As in CI: the comment is all that a new clone has.
     repository.commit("");
-    assert_says(check(&repository, "--base HEAD~1"), 0, &["check passed"]);
+    assert_says(check(&repository, "--base HEAD~1"), 0, &["check passed", "accepted: src/Bank.sol:9: `take` breaks"]);
 }
 
 #[test]
@@ -79,24 +73,58 @@ fn a_base_that_does_not_deploy_has_no_rules_and_says_so() {
 }
 
 #[test]
-fn accept_keeps_line_endings_and_refuses_bad_input() {
-    let repository = Repository::of(&[("src/Bank.sol", BANK)]);
-    let path = repository.0.path("src/Bank.sol");
-    let source = fs::read_to_string(&path).unwrap().replace('\n', "\r\n");
-    fs::write(&path, &source).unwrap();
-    for (place, reason, error) in [
-        ("src/Bank.sol", "why", "give a place such as"),
-        ("src/Gone.sol:8", "why", "does not exist"),
-        ("src/Bank.sol:1", "why", "is in no contract or function"),
-        ("src/Bank.sol:8", "<reason>", "the reason is missing"),
-    ] {
-        assert_says(accept(&repository, place, reason), 2, &[error]);
+fn ether_that_comes_in_without_a_debt_does_not_lose_the_solvency_rule() {
+    let payable = BANK.replace("take(uint amount) external", "take(uint amount) external payable");
+    let repository = Repository::of(&[("src/Bank.sol", &payable)]);
+    repository.edit(
+        "src/Bank.sol",
+        "uint total;",
+        "uint total; function copy() external { total += held[msg.sender]; held[msg.sender] *= 2; }",
+    );
+    assert_says(check(&repository, ""), 1, &["`copy` breaks `address(this).balance >= "]);
+}
+
+const CELLAR: &str = "contract Cellar {
+    uint leaving;
+    mapping(address => uint) exits;
+    mapping(address => uint) readyAt;
+    function request(uint64 amount) external {
+        require(amount > 0);
+        exits[msg.sender] += amount; leaving += amount; readyAt[msg.sender] = block.timestamp + 3 days;
     }
-    fs::write(&path, source.replace("function take", "functio take")).unwrap();
-    assert_says(accept(&repository, "src/Bank.sol:8", "why"), 2, &["in no function that could be parsed"]);
-    fs::write(&path, &source).unwrap();
-    assert_says(accept(&repository, "src/Bank.sol:8", "two\nlines"), 0, &["Accepted"]);
-    assert_says(accept(&repository, "src/Bank.sol:9", "again"), 0, &["is already accepted"]);
-    let comment = "    // bellwether-ignore behaviour: two lines\r\n    function take";
-    assert_eq!(fs::read_to_string(&path).unwrap(), source.replace("    function take", comment));
+    function cancel() external {
+        uint amount = exits[msg.sender];
+        require(amount > 0);
+        delete exits[msg.sender];
+    }
+    function collect() external {
+        require(exits[msg.sender] > 0 && block.timestamp >= readyAt[msg.sender]);
+        leaving -= exits[msg.sender]; exits[msg.sender] = 0;
+    }
+}";
+
+#[test]
+fn an_edit_that_restores_a_sum_breaks_no_rule_that_the_bug_kept() {
+    for (update, code, said) in [("leaving -= amount;", 0, "check passed"), ("leaving -= amount / 2;", 1, "`leaving`")]
+    {
+        let repository = Repository::of(&[("src/Cellar.sol", CELLAR)]);
+        repository.edit("src/Cellar.sol", "delete exits[msg.sender];", &format!("delete exits[msg.sender]; {update}"));
+        assert_says(check(&repository, ""), code, &[said]);
+    }
+}
+
+#[test]
+fn an_edit_that_clears_a_finding_breaks_no_rule_that_the_bug_kept() {
+    const KILN: &str = "contract Kiln {
+    bool isLocked;
+    uint8 heat;
+    function warm(uint8 to) external { require(!isLocked); heat = to; }
+    function lock() external { isLocked = true; }
+    function unlock() external { require(isLocked); isLocked = false; CHECK }
+}";
+    for (assertion, code, said) in [("assert(heat == 0);", 0, "check passed"), ("", 1, "while `isLocked` is true")] {
+        let repository = Repository::of(&[("src/Kiln.sol", &KILN.replace("CHECK", assertion))]);
+        repository.edit("src/Kiln.sol", "isLocked = false;", "isLocked = false; heat = 0;");
+        assert_says(check(&repository, ""), code, &[said]);
+    }
 }
