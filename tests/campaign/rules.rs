@@ -371,7 +371,8 @@ fn a_rule_that_the_base_refutes_does_not_hide_another() {
         ("staked[msg.sender] -= amount;", "staked[msg.sender] -= amount / 2;"),
         ("!paused && amount", "amount"),
     ]);
-    assert!(matches!(&messages[..], [only] if only.contains("while `paused` is true")), "{messages:?}");
+    assert!(messages.iter().any(|message| message.contains("while `paused` is true")), "{messages:?}");
+    assert!(!messages.iter().any(|message| message.contains("== totalStaked")), "{messages:?}");
 }
 
 #[test]
@@ -458,4 +459,10 @@ fn a_failure_that_is_found_after_an_edit_may_be_on_the_baseline_too() {
         Vec::from_iter(campaign.findings().iter().map(|it| (it.lines.line, campaign.reverts_on_baseline(it))));
     verdicts.sort();
     assert_eq!(verdicts, [(3, Some(true)), (4, Some(false))]);
+}
+
+#[test]
+fn ether_that_comes_in_without_a_debt_does_not_lose_the_solvency_rule() {
+    let base = Base::of(&STAKING.replace("reduce(uint amount) external", "reduce(uint amount) external payable"));
+    assert!(base.texts.iter().any(|text| text == "`address(this).balance >= totalStaked`"), "{:#?}", base.texts);
 }

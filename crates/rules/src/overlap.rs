@@ -61,7 +61,10 @@ impl Rule {
     fn says_more_than(&self, update: &Paired) -> bool {
         match &self.0 {
             Form::Comparison(_) | Form::PerKey(_) | Form::ZeroTogether(_) | Form::NeverFalls(_) => {
-                self.terms().contains(&update.term)
+                // Either of two values that move together may be the wrong one.
+                let is_about =
+                    |term| term == update.term || update.scope == Scope::Contract && term == update.cause.term;
+                self.terms().into_iter().any(is_about)
             }
             Form::Paired(own) => own.term == update.term && own.scope == Scope::Contract && own.scope != update.scope,
             Form::Ordered(own) => own.derived == update.term,

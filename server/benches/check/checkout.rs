@@ -5,6 +5,7 @@ use anyhow::{Context, Result, ensure};
 use bellwether_source::compile::{default_cache, project_folder};
 use serde_json::Value;
 use std::{
+    collections::BTreeSet,
     fs,
     path::{Path, PathBuf},
     process::{Command, Output},
@@ -23,8 +24,10 @@ pub(crate) struct Verdict {
     pub(crate) seconds: f64,
     /// The time after the working tree was compiled.
     pub(crate) search_seconds: f64,
-    /// The messages of the broken rules.
+    /// The messages of the broken rules that are warnings.
     pub(crate) broken_rules: Vec<String>,
+    /// The forms of all broken rules, also of hints.
+    pub(crate) forms: BTreeSet<String>,
 }
 
 impl<'a> Checkout<'a> {
@@ -107,14 +110,17 @@ impl<'a> Checkout<'a> {
             |it: &&Value| it.get("known").is_none() && (it["severity"] == "error" || it["severity"] == "warning");
         let opened = list("changes").filter(|change| change["kind"] == "access-opened");
         let broken = Vec::from_iter(list("changes").filter(|change| change["kind"] == "broken-rule"));
-        for finding in list("findings").chain(broken.iter().copied()).chain(opened).filter(is_new).take(3) {
-            let kind = finding.get("oracle").unwrap_or(&finding["kind"]);
+        for finding in list("findings").chain(opened).filter(is_new).take(3).chain(broken.iter().copied()) {
+            let kind = finding.get("oracle").unwrap_or(&finding["name"]);
+            let kind = format!("{} {kind}", finding["severity"]);
             eprintln!("    {kind} {}:{}: {:.200}", finding["file"], finding["line"], finding["message"].to_string());
         }
         list("always_reverts").take(3).for_each(|entry| eprintln!("    always reverts: {:.200}", entry.to_string()));
         list("broken_files").take(3).for_each(|file| eprintln!("    {file} does not compile"));
-        let broken_rules = broken.iter().filter_map(|change| Some(change["message"].as_str()?.to_owned())).collect();
-        Ok(Verdict { has_passed, seconds, search_seconds, broken_rules })
+        let text = |value: &Value| value.as_str().map(str::to_owned);
+        let forms = broken.iter().filter_map(|change| text(&change["rule"])).collect();
+        let broken_rules = broken.into_iter().filter(is_new).filter_map(|change| text(&change["message"])).collect();
+        Ok(Verdict { has_passed, seconds, search_seconds, broken_rules, forms })
     }
 
     /// The seconds of `forge test`; `None` without forge.

@@ -20,6 +20,7 @@ use checkout::{Checkout, Verdict};
 use clap::{Parser, ValueEnum};
 use serde_json::Value;
 use std::{
+    collections::BTreeMap,
     fs,
     path::{Path, PathBuf},
 };
@@ -52,7 +53,7 @@ struct Arguments {
     bench: bool,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 enum Part {
     /// Each commit against the one before.
     Commits,
@@ -76,6 +77,7 @@ fn main() -> Result<()> {
         "| project | part | checks | failed | by a rule | median when it fails | when it passes | of that, search |"
     );
     println!("|---|---|---|---|---|---|---|---|");
+    let mut forms = BTreeMap::<(String, Part), usize>::new();
     for project in entries(&arguments.folder)?.into_iter().filter(|folder| folder.join(".git").exists()) {
         let name = name_of(&project);
         if !arguments.only.is_empty() && !arguments.only.iter().any(|prefix| name.starts_with(prefix)) {
@@ -91,8 +93,16 @@ fn main() -> Result<()> {
                 Part::Good => listed::tagged(&checkout, "good/*"),
                 Part::Faulty => listed::tagged(&checkout, "faulty/*"),
             };
-            print_row(&name, *part, &verdicts.with_context(|| name.clone())?);
+            let verdicts = verdicts.with_context(|| name.clone())?;
+            print_row(&name, *part, &verdicts);
+            for form in verdicts.into_iter().flat_map(|verdict| verdict.forms) {
+                *forms.entry((form, *part)).or_default() += 1;
+            }
         }
+    }
+    println!("\n| form of rule | part | checks that report it |\n|---|---|---|");
+    for ((form, part), count) in forms {
+        println!("| {form} | {part:?} | {count} |");
     }
     Ok(())
 }

@@ -67,7 +67,7 @@ fn a_broken_rule_is_a_warning_at_the_edit_and_can_be_kept_as_an_annotation() {
 #[test]
 fn each_broken_rule_of_a_function_has_its_own_warning_and_acceptance() {
     let source =
-        SOURCE.replace("uint total;", "uint total; bool paused; function pause(bool on) external { paused = on; }");
+        SOURCE.replace("uint total;", "uint total; bool paused; address owner = msg.sender; function pause(bool on) external { require(msg.sender == owner); paused = on; }");
     let source = source.replace("held[msg.sender] -= amount;", "require(!paused); held[msg.sender] -= amount;");
     let project = Project::files(&[("Bank.sol", &source), ("bellwether.toml", "")]);
     ["init", "add .", "commit -m first"].into_iter().for_each(|words| git(&project, words));
@@ -84,18 +84,22 @@ fn each_broken_rule_of_a_function_has_its_own_warning_and_acceptance() {
     let has_both = |shown: &[Value]| shown.iter().any(is_lock) && shown.iter().any(|it| it["message"] == MESSAGE);
     let shown = client.diagnostics_with(&file, "two warnings", has_both);
 
-    let accept = action(&mut client, &file, &shown[0]["range"], "Accept this change (sum-held-total)…");
+    let accept = action(
+        &mut client,
+        &file,
+        &shown.iter().find(|it| is_lock(it)).unwrap()["range"],
+        "Accept this change (sum-held-total)…",
+    );
     client.request("workspace/executeCommand", accept["command"].clone());
     project.apply(&client.edit());
     client.document();
     let accepted = fs::read_to_string(&file).unwrap().replace("<why this is intended>", "half stays booked");
     client.change(&file, json!([{ "text": accepted }]));
     client.save(&file, &accepted);
-    client.diagnostics_with(
-        &file,
-        "the other warning, a line lower",
-        |now| matches!(now, [only] if is_lock(only) && only["range"]["start"]["line"] == 7),
-    );
+    client.diagnostics_with(&file, "the other warning, a line lower", |now| {
+        let warnings = Vec::from_iter(now.iter().filter(|it| it["severity"] == 2));
+        matches!(warnings[..], [only] if is_lock(only) && only["range"]["start"]["line"] == 7)
+    });
     let hover = json!({ "line": 7, "character": 10 });
     poll_until("the accepted change in the hover", || {
         let hover = client.request("textDocument/hover", place(&file, &hover)).to_string();

@@ -114,7 +114,7 @@ fn printed_lines_work_in_any_order_and_accept_no_contract() {
         if is_reversed {
             places.reverse();
         }
-        for outside in [2, 14] {
+        for outside in [2, 4] {
             assert_says(accept(&repository, &format!("{FILE}:{outside}"), "why"), 2, &["found no change on this line"]);
         }
         for place in &places {
@@ -145,7 +145,7 @@ fn an_acceptance_lapses_once_the_base_has_it() {
 fn a_function_that_always_reverts_is_accepted_apart_from_one_that_sometimes_does() {
     let repository = with_breaks(&[("require(!closed);", "require(!closed && amount != 1);", "")]);
     // No check has run, so `accept` runs one.
-    assert_says(accept(&repository, &format!("{FILE}:21"), "not one"), 0, &["Accepted take/now-reverts."]);
+    assert_says(accept(&repository, &format!("{FILE}:21"), "not one"), 0, &["Accepted take/now-reverts"]);
     repository.edit(FILE, "amount != 1", "cap != cap");
     let (code, output) = check(&repository, "");
     assert_eq!((code, printed_places(&output)), (1, vec![format!("{FILE}:take/always-reverts")]), "{output}");

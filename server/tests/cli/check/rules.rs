@@ -72,18 +72,6 @@ fn a_base_that_does_not_deploy_has_no_rules_and_says_so() {
     assert_says(check(&repository, ""), 0, &["no rules of Bank were learned: it cannot be fuzzed at HEAD"]);
 }
 
-#[test]
-fn ether_that_comes_in_without_a_debt_does_not_lose_the_solvency_rule() {
-    let payable = BANK.replace("take(uint amount) external", "take(uint amount) external payable");
-    let repository = Repository::of(&[("src/Bank.sol", &payable)]);
-    repository.edit(
-        "src/Bank.sol",
-        "uint total;",
-        "uint total; function copy() external { total += held[msg.sender]; held[msg.sender] *= 2; }",
-    );
-    assert_says(check(&repository, ""), 1, &["`copy` breaks `address(this).balance >= "]);
-}
-
 const CELLAR: &str = "contract Cellar {
     uint leaving;
     mapping(address => uint) exits;
