@@ -26,9 +26,10 @@ impl Finding {
         if let Some(steps) = &self.witness.flipped {
             return Self::flips_on(steps, before, programs);
         }
-        self.on(before, programs, config).is_some_and(|old| old.most <= self.most)
+        self.on(before, programs, config).is_some()
     }
 
+    /// The finding that its calls make on an earlier build, if that is at least as serious.
     fn on(&self, before: &Arc<Build>, programs: &Arc<Programs>, config: &Config) -> Option<Finding> {
         let (build, saved) = (&self.harness.build, Saved::read(&self.to_json("")).ok()?);
         let contract = predecessor(before, build, self.harness.contract)?;
@@ -48,7 +49,7 @@ impl Finding {
         };
         let compared = checks.findings(&harness, config, self.discovery);
         if let Some(old) = compared.into_iter().find(|old| self.is_same_or_renamed(&old.violation, before)) {
-            return Some(old);
+            return Some(old).filter(|old| old.most <= self.most);
         }
         // A function may have gained or lost a parameter since, or have another name.
         let by_name =
@@ -64,8 +65,11 @@ impl Finding {
     fn with_calls(&self, harness: &Arc<Harness>, sequence: &Sequence, config: &Config) -> Option<Finding> {
         let mut oracles = OracleSet::of(harness, oracle::enabled(config));
         let violations = last_violations(harness, &mut harness.executor(), &mut oracles, sequence);
-        let mut alike = violations.into_iter().filter(|old| self.is_same_or_rewritten(old, &harness.build));
-        alike.find_map(|old| describe(harness, &mut oracles, sequence.clone(), old, self.level, self.discovery).ok())
+        // One place may have several violations, which prove different levels.
+        let alike = violations.into_iter().filter(|old| self.is_same_or_rewritten(old, &harness.build));
+        let mut confirmed = alike
+            .filter_map(|old| describe(harness, &mut oracles, sequence.clone(), old, self.level, self.discovery).ok());
+        confirmed.find(|old| old.most <= self.most)
     }
 
     /// Whether a violation in an earlier build is at this finding's code, or at code that its function no longer has.

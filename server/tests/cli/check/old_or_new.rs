@@ -140,3 +140,31 @@ fn a_test_that_now_fails_at_a_suppressed_assertion() {
     repository.edit("src/Jar.sol", "level += n", "level += 20 * n");
     assert_says(check(&repository, ""), 1, &["test_top"]);
 }
+
+#[test]
+fn an_old_finding_is_old_although_its_place_has_a_milder_one_too() {
+    let pass = "interface IHook { function onERC721Received(address, address, uint, bytes calldata) external returns (bytes4); }
+contract Pass {
+    event Transfer(address indexed from, address indexed to, uint indexed id);
+    uint count; uint public limit;
+    mapping(uint => address) public ownerOf;
+    mapping(address => uint) public balanceOf;
+    mapping(address => uint) idOf;
+    function join(address to) external {
+        uint id = idOf[to];
+        if (id == 0) {
+            id = ++count; ownerOf[id] = to; balanceOf[to]++;
+            emit Transfer(address(0), to, id);
+            if (to.code.length > 0) require(IHook(to).onERC721Received(msg.sender, address(0), id, '') == 0x150b7a02);
+        }
+        idOf[to] = id;
+        limit = 1;
+    }
+}";
+    let repository = Repository::of(&[("src/Pass.sol", pass)]);
+    repository.edit("src/Pass.sol", "limit = 1;", "limit = 2;");
+    let report = report(&repository, "");
+    let mut errors = report["findings"].as_array().unwrap().iter().filter(|finding| finding["severity"] == "error");
+    assert!(errors.any(|finding| finding["oracle"] == "reentrancy" && finding["known"].is_string()), "{report:#}");
+    assert_eq!(report["passed"], true);
+}
