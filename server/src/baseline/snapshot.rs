@@ -1,10 +1,11 @@
 //! A [`Snapshot`] is a project as a commit or the index has it, in a temporary folder. It has its own sources, settings and
 //! data. The other folders are links into the work tree, unless something in them differs. Nothing is written through a link.
+//! Its dotenv files stay in memory.
 
 use super::differences::{Differences, in_real_root};
 use crate::repository::Repository;
 use anyhow::{Context, Result};
-use bellwether_source::project::{FileIdentity, MAX_MIB, Project};
+use bellwether_source::project::{DotenvFiles, FileIdentity, MAX_MIB, Project, decode_any_encoding, read_any_encoding};
 use std::{
     fs, io,
     path::{Path, PathBuf},
@@ -20,6 +21,7 @@ pub(crate) struct Snapshot {
     pub(super) top: PathBuf,
     root: PathBuf,
     original_top: PathBuf,
+    _dotenv: DotenvFiles,
     _folder: TempDir,
 }
 
@@ -28,15 +30,21 @@ impl Snapshot {
         const REMEDY: &str =
             "a copy of the project cannot be written to the temporary folder; make room, or set TMPDIR";
         let folder = tempfile::Builder::new().prefix("bellwether-").tempdir().context(REMEDY)?;
-        // The copy holds `.env`.
+        // The project may be private.
         #[cfg(unix)]
         fs::set_permissions(&folder, std::os::unix::fs::PermissionsExt::from_mode(0o700)).context(REMEDY)?;
         let top = FileIdentity::of(folder.path()).path().join("tree");
-        let mut snapshot = Self { root: top.clone(), top, original_top: differences.top.clone(), _folder: folder };
+        let mut snapshot = Self {
+            root: top.clone(),
+            top,
+            original_top: differences.top.clone(),
+            _dotenv: DotenvFiles::default(),
+            _folder: folder,
+        };
         snapshot.root = snapshot.path_of(project, &project.root);
         let writer = Writer::new(&snapshot, project, differences, trusted);
-        writer.write().context(REMEDY)?;
-        Ok(snapshot)
+        let dotenv = writer.write().context(REMEDY)?;
+        Ok(Self { _dotenv: dotenv, ..snapshot })
     }
 
     pub(crate) fn open(&self, original: &Project, open: Opener<'_>) -> Result<Project> {
@@ -69,6 +77,7 @@ struct Writer<'a> {
     outputs: Vec<PathBuf>,
     /// A file outside of these is never copied, since that would bring it into an untrusted workspace.
     own_folders: Vec<PathBuf>,
+    dotenv: DotenvFiles,
 }
 
 impl<'a> Writer<'a> {
@@ -83,11 +92,12 @@ impl<'a> Writer<'a> {
             libraries: project.libraries.iter().map(real).collect(),
             outputs: project.outputs.iter().map(real).collect(),
             own_folders: project.own_folders(),
+            dotenv: DotenvFiles::default(),
         }
     }
 
-    /// Writes what differs while there is no link yet, and then fills in the rest.
-    fn write(&self) -> Result<()> {
+    /// Writes what differs while there is no link yet, and then fills in the rest. Returns the files that it left out.
+    fn write(mut self) -> Result<DotenvFiles> {
         let Differences { top, files, unknown } = self.differences;
         fs::create_dir_all(&self.snapshot.root)?;
         for (file, content) in files {
@@ -96,15 +106,20 @@ impl<'a> Writer<'a> {
                 && let Some(folder) = copy.parent()
             {
                 fs::create_dir_all(folder)?;
-                fs::write(&copy, content)?;
+                if DotenvFiles::is_dotenv(file) {
+                    self.dotenv.add(copy, decode_any_encoding(content).unwrap_or_default());
+                } else {
+                    fs::write(&copy, content)?;
+                }
             }
         }
         let differing = Vec::from_iter(files.keys().chain(unknown).map(PathBuf::as_path));
-        self.fill(top, &differing)
+        self.fill(top, &differing)?;
+        Ok(self.dotenv)
     }
 
     /// Adds the entries of a folder that the snapshot lacks. `differing` lists the paths below it that differ.
-    fn fill(&self, folder: &Path, differing: &[&Path]) -> Result<()> {
+    fn fill(&mut self, folder: &Path, differing: &[&Path]) -> Result<()> {
         fs::create_dir_all(self.snapshot.counterpart(folder))?;
         for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
             let path = entry.path();
@@ -122,6 +137,8 @@ impl<'a> Writer<'a> {
                 if self.is_own(&path) {
                     self.fill(&path, &below)?;
                 }
+            } else if DotenvFiles::is_dotenv(&path) && path.is_file() && self.is_own(&path) {
+                self.dotenv.add(copy, read_any_encoding(&path).unwrap_or_default());
             } else if metadata.is_file() && path.starts_with(&self.root) && metadata.len() <= MAX_MIB << 20 {
                 // An unreadable file stays so.
                 fs::copy(&path, &copy).map(drop).or_else(|_| self.link(&path, &copy))?;

@@ -1,6 +1,6 @@
 //! The [`Environment`] of a project: the variables of its `.env`, overridden by the process environment.
 
-use super::{document, warning::ProjectWarning};
+use super::{dotenv, warning::ProjectWarning};
 use std::{collections::BTreeMap, fmt, path::Path};
 
 /// Stands for `$` while `.env` is read without expanding it.
@@ -24,8 +24,7 @@ impl Environment {
     pub(super) fn read(root: &Path, process: Variables, warnings: &mut Vec<ProjectWarning>) -> Self {
         let file = root.join(".env");
         let mut warn = |message| warnings.push(ProjectWarning { file: Some(file.clone()), line: None, message });
-        let text = file.is_file().then(|| document::read(&file)).transpose();
-        let text = text.inspect_err(|error| warn(format!("cannot be read: {error}; it is ignored")));
+        let text = dotenv::read(&file).inspect_err(|error| warn(format!("cannot be read: {error}; it is ignored")));
         let environment = Self { process, dotenv: text.ok().flatten().unwrap_or_default() };
         let mut place = "the first entry".to_owned();
         for entry in dotenvy::from_read_iter(environment.dotenv.replace('$', DOLLAR).as_bytes()) {

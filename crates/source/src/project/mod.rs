@@ -11,6 +11,7 @@ pub mod crytic;
 mod denied_warnings;
 pub mod deployments;
 mod document;
+mod dotenv;
 mod effective;
 mod environment;
 mod error;
@@ -83,6 +84,7 @@ pub use self::{
     choices::{CompilerDiagnostics, Run},
     config::Config,
     document::{decode_any_encoding, read_any_encoding},
+    dotenv::DotenvFiles,
     error::ProjectError,
     exclude::check as check_glob,
     fork_settings::ForkSettings,

@@ -7,7 +7,7 @@ use super::{
     sources,
     value::Value,
 };
-use crate::project::evm::parse_evm_version;
+use crate::project::{dotenv, evm::parse_evm_version};
 
 /// The digits of the greatest number of optimizer runs, 2^32 - 1.
 const MAX_DIGITS: usize = 10;
@@ -41,7 +41,9 @@ impl Evaluator<'_> {
             Some(path) => path,
         };
         match self.in_workspace(&path) {
-            Some(file) if self.spend(1000) => self.add_variables(sources::read(&file).unwrap_or_default()),
+            Some(file) if self.spend(1000) => {
+                self.add_variables(dotenv::in_memory(&file).or_else(|| sources::read(&file).ok()).unwrap_or_default());
+            }
             _ => self.objects[PROCESS_ENV].open = Some(self.cause("the file that dotenv loads is not read")),
         }
         self.unsupported()
