@@ -114,9 +114,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     };
     match &arguments.out {
         Some(file) => {
-            std::fs::write(file, format!("{text}\n")).inspect_err(|_| output::line(&text)).with_context(|| {
-                format!("--out {}: cannot be written; give a file in an existing folder", file.display())
-            })?;
+            user_file::write_report(file, &format!("{text}\n")).inspect_err(|_| output::line(&text)).with_context(
+                || format!("--out {}: cannot be written; give a file in an existing folder", file.display()),
+            )?;
         }
         None if matches!(arguments.format, Format::Json | Format::Sarif) => output::verbatim(&text),
         None => output::line(&text),

@@ -199,7 +199,7 @@ fn write_tests(arguments: &Arguments, projects: &[Prepared], report: &Report) {
 }
 
 fn write_file(file: &Path, text: &str) -> Result<()> {
-    user_file::write(file, text).with_context(|| format!("{} cannot be written", file.display()))
+    user_file::write_report(file, text).with_context(|| format!("{} cannot be written", file.display()))
 }
 
 /// Writes one FINDING.json for each finding, named by its id.

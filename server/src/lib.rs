@@ -109,6 +109,6 @@ pub fn run() -> ExitCode {
 /// Logs to standard error by the filter in `BELLWETHER_LOG`, with which contributors trace a search.
 fn log_if_asked() {
     if let Ok(filter) = tracing_subscriber::EnvFilter::try_from_env("BELLWETHER_LOG") {
-        let _ = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr).try_init();
+        let _ = tracing_subscriber::fmt().with_env_filter(filter).with_writer(|| output::LogOutput).try_init();
     }
 }

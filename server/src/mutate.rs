@@ -171,7 +171,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let report = MutationOutput { results: &results, tests: tests.as_ref(), project: &name, seed };
     print(arguments, &report, &mut listing.lock())?;
     if let Some(file) = &arguments.html {
-        user_file::write(file, &report.to_html()).with_context(|| {
+        user_file::write_report(file, &report.to_html()).with_context(|| {
             format!("--html {}: cannot be written; give a file in an existing folder", file.display())
         })?;
     }
@@ -251,9 +251,9 @@ fn print(arguments: &Arguments, report: &MutationOutput<'_>, listing: &mut Survi
     };
     match (&arguments.out, arguments.format) {
         (Some(file), _) => {
-            user_file::write(file, &format!("{text}\n")).inspect_err(|_| output::line(&text)).with_context(|| {
-                format!("--out {}: cannot be written; give a file in an existing folder", file.display())
-            })?;
+            user_file::write_report(file, &format!("{text}\n")).inspect_err(|_| output::line(&text)).with_context(
+                || format!("--out {}: cannot be written; give a file in an existing folder", file.display()),
+            )?;
         }
         (None, Format::Text) => output::line(&text),
         (None, _) => output::verbatim(&text),

@@ -1,7 +1,8 @@
 //! Command line output: the only writer to standard output and standard error outside the language server. A closed
-//! pipe is not an error. The live line is a progress line at the bottom of the terminal, redrawn in place.
+//! pipe is not an error. Secrets are masked. The live line is a progress line at the bottom of the terminal, redrawn in place.
 
 use bellwether_finding::escape_terminal;
+use bellwether_source::secrets::{mask, mask_document};
 use clap::ValueEnum;
 use console::Term;
 use parking_lot::Mutex;
@@ -26,20 +27,20 @@ pub(crate) fn has_colors() -> bool {
 
 /// Prints a line to standard output, escaping control characters.
 pub(crate) fn line(text: &str) {
-    verbatim(&escape_terminal(text));
+    verbatim(&shown(text));
 }
 
 /// Prints text that is already escaped, such as JSON or coloured text.
 pub(crate) fn verbatim(text: &str) {
     rewrite("");
-    let _ = writeln!(std::io::stdout().lock(), "{text}");
+    let _ = writeln!(std::io::stdout().lock(), "{}", mask_document(text, &[]));
 }
 
 /// Prints a line to standard error, above the live line.
 pub(crate) fn note(text: &str) {
     let live = LIVE.lock().clone();
     rewrite("");
-    let _ = writeln!(std::io::stderr().lock(), "{}", escape_terminal(text));
+    let _ = writeln!(std::io::stderr().lock(), "{}", shown(text));
     rewrite(&live);
 }
 
@@ -50,9 +51,13 @@ pub(crate) fn rewrite(text: &str) {
         return;
     }
     let mut stderr = std::io::stderr().lock();
-    let _ = write!(stderr, "\r\x1b[2K{}", fitted(&escape_terminal(text), width()));
+    let _ = write!(stderr, "\r\x1b[2K{}", fitted(&shown(text), width()));
     let _ = stderr.flush();
     text.clone_into(&mut live);
+}
+
+fn shown(text: &str) -> String {
+    escape_terminal(&mask_document(text, &[]))
 }
 
 /// How many columns the terminal has.
@@ -71,6 +76,20 @@ fn fitted(text: &str, width: usize) -> String {
 /// Prints an error with its causes.
 pub(crate) fn error(error: &anyhow::Error) {
     note(&format!("error: {error:#}"));
+}
+
+/// Standard error for a log, which writes each line at once.
+pub(crate) struct LogOutput;
+
+impl Write for LogOutput {
+    fn write(&mut self, line: &[u8]) -> std::io::Result<usize> {
+        std::io::stderr().write_all(mask(&String::from_utf8_lossy(line)).as_bytes())?;
+        Ok(line.len())
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        std::io::stderr().flush()
+    }
 }
 
 #[cfg(test)]

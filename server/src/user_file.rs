@@ -1,6 +1,7 @@
 //! Reads and atomically replaces files that belong to the user, such as test files and reports. Cache files are written
 //! elsewhere.
 
+use bellwether_source::secrets::mask_document;
 use std::{
     fs::File,
     io::{self, ErrorKind, Write},
@@ -44,6 +45,11 @@ pub(crate) fn check_output(option: &str, path: &Path) -> anyhow::Result<()> {
     opened
         .map(drop)
         .map_err(|error| anyhow::anyhow!("{option} {}: cannot be written: {error}; {remedy}", path.display()))
+}
+
+/// [Writes](write) a report, with its secrets masked.
+pub(crate) fn write_report(path: &Path, text: &str) -> io::Result<()> {
+    write(path, &mask_document(text, &[]))
 }
 
 /// Writes a file. An existing one is replaced atomically and keeps its permissions. Symlinks are followed.

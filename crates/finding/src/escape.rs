@@ -1,7 +1,11 @@
 //! Escapes text that comes from a project, such as revert strings, source lines and file names, for Markdown and terminals.
 
+use bellwether_source::secrets::mask;
+
 /// Escapes all Markdown in a sentence except code spans. Backticks inside a quoted string are escaped too.
 pub fn escape_markdown(text: &str) -> String {
+    // Escapes would split a secret into parts that are too short to be recognised.
+    let text = &*mask(text);
     let (mut markdown, mut rest, mut previous, mut is_quoted) = (String::new(), text, ' ', false);
     while let Some(c) = rest.chars().next() {
         rest = &rest[c.len_utf8()..];

@@ -28,6 +28,7 @@ mod replay;
 mod restate;
 mod round_numbers;
 mod script;
+mod secrets;
 mod shrink;
 mod slot_getter;
 mod source_types;

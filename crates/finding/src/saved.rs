@@ -13,6 +13,7 @@ use bellwether_oracle::oracle::{self, Violation};
 use bellwether_source::{
     compile::{Build, ContractId, wrapped_file},
     project::{Config, Level},
+    secrets,
 };
 use bellwether_world::{
     harness::{Harness, Key, ProxyWorld},
@@ -32,6 +33,8 @@ const FORMAT_WITH_ORIGIN: u64 = 4;
 const FORMAT_WITH_LIMITED_CALLBACK: u64 = 5;
 /// Adds a `reaction` that returns several `words`. Only a finding with one has this format.
 const FORMAT_WITH_RETURNED_WORDS: u64 = 6;
+/// Allows references to secrets in a call. Only a finding with one has this format.
+const FORMAT_WITH_SECRETS: u64 = 7;
 
 /// A reason why a saved finding cannot be read.
 #[derive(Debug, thiserror::Error)]
@@ -112,7 +115,7 @@ impl Finding {
             step["result"] = json!(story_step.result);
         }
         let mut finding = json!({
-            "format": self.format(),
+            "format": if secrets::is_sealed(&sequence) { FORMAT_WITH_SECRETS } else { self.format() },
             "id": self.id,
             "oracle": self.violation.oracle,
             "swc": self.swc(),
@@ -172,6 +175,7 @@ impl Finding {
             // Only if the run ended before shrinking did: a later run may continue.
             finding["shrunk"] = json!(false);
         }
+        secrets::mask_json(&mut finding, &[]);
         finding
     }
 
@@ -196,7 +200,7 @@ fn value(ComparedValue { expression, value }: &ComparedValue) -> Value {
 
 impl Saved {
     /// The newest format that this release reads.
-    pub const NEWEST_FORMAT: u64 = FORMAT_WITH_RETURNED_WORDS;
+    pub const NEWEST_FORMAT: u64 = FORMAT_WITH_SECRETS;
 
     /// Reads the JSON form.
     ///

@@ -74,6 +74,10 @@ table! {
         "Foundry Forge";
     HARNESS_PARTS: "Any part of another contract, case-sensitive", "It is no harness by itself.",
         "Mock Handler";
+    KEYS: "The last word of an environment variable", "Its value is a secret if it has a digit or 20 characters, and is no address or amount.",
+        "key keys apikey privatekey privkey pk token pat auth";
+    PASSWORDS: "An environment variable", "Its value is a secret from 8 characters on, unless it is an address or an amount.",
+        "secret secrets password passwd passphrase mnemonic";
 }
 
 impl Words {

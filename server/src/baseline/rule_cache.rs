@@ -5,6 +5,7 @@ use bellwether_rules::RuleSet;
 use bellwether_source::{
     compile::{Build, ContractId, StoredFile, cache_folder, project_folder, surplus, write_atomically},
     project::Project,
+    secrets::mask_document,
 };
 use std::{
     fs,
@@ -34,7 +35,9 @@ impl RuleCache {
 
     pub(crate) fn store(&self, build: &Build, contract: ContractId, rules: &RuleSet) {
         let file = self.file(build, contract);
-        let written = serde_json::to_string(rules).map_err(Into::into).and_then(|text| write_atomically(&file, &text));
+        let written = serde_json::to_string(rules)
+            .map_err(Into::into)
+            .and_then(|text| write_atomically(&file, &mask_document(&text, &[])));
         if let Err(error) = written {
             tracing::warn!("cannot write {}: {error}; its rules will be learned again", file.display());
         }

@@ -88,7 +88,7 @@ fn answer(arguments: &Arguments, event: &HookEvent) -> Result<Value> {
         }
     }
     let answer = last.answer(event);
-    write_atomically(&file, &serde_json::to_string(&last)?)
+    write_atomically(&file, &bellwether_source::secrets::mask_document(&serde_json::to_string(&last)?, &[]))
         .with_context(|| format!("{} cannot be written; make the cache writable", file.display()))?;
     Ok(answer)
 }

@@ -8,6 +8,7 @@ use bellwether_search::corpus::{
     formats::{self, Expressed, Inexpressible, write},
     store::CorpusStore,
 };
+use bellwether_source::secrets;
 use bellwether_world::{harness::Harness, input::Sequence};
 use clap::ValueEnum;
 use std::{
@@ -77,7 +78,10 @@ fn export(format: formats::Format, harness: &Harness, store: &CorpusStore, out: 
     let sequences: Vec<Sequence> = kept.sequences.into_iter().chain(shown).collect();
     let mut refused: BTreeMap<Inexpressible, u64> = BTreeMap::new();
     let mut written = 0;
-    for sequence in &sequences {
+    // Other fuzzers could not resolve a reference.
+    let (with_secrets, others): (Vec<_>, Vec<_>) =
+        sequences.iter().partition(|sequence| secrets::is_sealed(&sequence.to_json(&harness.calls)));
+    for sequence in others {
         match write(format, harness, sequence) {
             Ok(Expressed { files, text }) => {
                 written += 1;
@@ -89,6 +93,10 @@ fn export(format: formats::Format, harness: &Harness, store: &CorpusStore, out: 
     let name = harness.key().name;
     if written > 0 {
         output::line(&format!("{}: {} for {name}", out.display(), counted(written, "sequence")));
+    }
+    if !with_secrets.is_empty() {
+        let count = counted(with_secrets.len() as u64, "sequence");
+        output::note(&format!("note: {name}: {count} left out: a call has a secret from the environment"));
     }
     for (why, count) in refused {
         output::note(&format!("note: {name}: {} left out: {why}", counted(count, "sequence")));

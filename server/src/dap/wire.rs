@@ -1,6 +1,7 @@
 //! A [`Connection`] reads the requests of the Debug Adapter Protocol, and writes its responses and events.
 
 use anyhow::{Context, Result, ensure};
+use bellwether_source::secrets::mask_json;
 use dapts::{IEvent, Request};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -78,6 +79,7 @@ impl<'a> Connection<'a> {
     fn send(&mut self, mut message: Value) -> Result<()> {
         self.sent += 1;
         message["seq"] = self.sent.into();
+        mask_json(&mut message, &["path"]);
         let body = message.to_string();
         write!(self.output, "Content-Length: {}\r\n\r\n{body}", body.len())?;
         Ok(self.output.flush()?)

@@ -162,7 +162,7 @@ async fn serve(server: Server, stdin: DuplexStream, deliveries: Deliveries, even
     if let Some(client) = loopback {
         tokio::spawn(deliver::deliver(deliveries, client, events));
     }
-    tower_lsp_server::Server::new(stdin, tokio::io::stdout(), socket)
+    tower_lsp_server::Server::new(stdin, wire::MaskedOutput::new(tokio::io::stdout()), socket)
         .concurrency_level(MAX_REQUESTS)
         .serve(service)
         .await;

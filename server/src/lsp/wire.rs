@@ -3,9 +3,11 @@
 
 mod abandoned;
 mod frames;
+mod masked;
 
 pub(super) use abandoned::abandoned;
 pub use frames::{Frame, Frames};
+pub(super) use masked::MaskedOutput;
 
 use serde_json::{Value, json};
 use std::sync::{

@@ -38,6 +38,7 @@ mod reports;
 mod reuse;
 mod sarif;
 mod saves;
+mod secrets;
 mod spellings;
 mod suggest;
 mod toolchains;

@@ -58,6 +58,7 @@ pub use cheatcode_state::{
     FAILED_SLOT, SKIP, SVM_ADDRESS, TEST_ADDRESS, TEST_GAS,
 };
 pub use cheatcodes::console::text as console_text;
+pub use cheatcodes::keys::derive_key;
 pub use cheatcodes::with_secrets as cheatcode_with_secrets;
 pub use cheatcodes::{
     CheatFamily, Cheatcode, FAMILIES as CHEAT_FAMILIES, NEEDS_VALIDATION, Support, all as cheatcodes,

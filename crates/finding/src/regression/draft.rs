@@ -16,6 +16,7 @@ use super::{
         wrap::{self, comment_line, path_string},
     },
     script::Script,
+    secrets::read_from_environment,
     source_types::{Provider, SourceTypes},
     write::Writer,
 };
@@ -23,6 +24,7 @@ use bellwether_evm::evm::CHEATCODE_ADDRESS;
 use bellwether_source::{
     compile::{Build, Contract, NodeKind, Source, SourceId},
     project::{Layout, Project, SolcChoice},
+    secrets::mask,
 };
 use bellwether_syntax::tokens::{pragmas, tokens};
 use bellwether_world::{
@@ -216,11 +218,12 @@ impl Frame<'_> {
         let (harness, parent) = (writer.harness, inheriting::parent(writer.harness));
         let (variable, interface) =
             if parent.is_some() || self.framework.has_vm() { ("cheatcodes", "Cheatcodes") } else { ("vm", "Vm") };
-        let rewrite = |code: &str| self.with_cheatcodes_of(variable, code);
+        let rewrite = |code: &str| self.with_cheatcodes_of(variable, &read_from_environment(code));
+        let message = mask(functions.message);
         let catches_panics = self.solc >= Version::new(0, 8, 1);
         let printer = Printer {
             framework: &self.framework,
-            message: functions.message,
+            message: &message,
             catches_panics,
             has_unicode_literals: self.solc.minor >= 7,
             rewrite: &rewrite,
@@ -233,7 +236,8 @@ impl Frame<'_> {
             let view = if writer.changes_state || !self.is_view(&code_of(&body)) { "" } else { " view" };
             // NatSpec takes an `@` for a tag.
             let slashes = if comment.concat().contains('@') { "//" } else { "///" };
-            let comment = String::from_iter(comment.iter().map(|it| format!("    {slashes}{}\n", comment_line(it))));
+            let comment =
+                String::from_iter(comment.iter().map(|it| format!("    {slashes}{}\n", comment_line(&mask(it)))));
             Item {
                 name: name.to_owned(),
                 text: comment

@@ -24,7 +24,7 @@ const FILES: [&str; 6] = [
 ];
 
 /// The cheatcodes that generated tests call.
-pub(super) const CHEATCODES: [&str; 38] = [
+pub(super) const CHEATCODES: [&str; 41] = [
     "accesses(address account) external returns (bytes32[] memory reads, bytes32[] memory writes)",
     "chainId(uint256 id) external",
     "clearMockedCalls() external",
@@ -32,6 +32,9 @@ pub(super) const CHEATCODES: [&str; 38] = [
     "coinbase(address account) external",
     "computeCreateAddress(address deployer, uint256 nonce) external pure returns (address)",
     "deal(address account, uint256 balance) external",
+    "deriveKey(string calldata mnemonic, string calldata path, uint32 index, string calldata language) external pure returns (uint256)",
+    "envString(string calldata name) external view returns (string memory)",
+    "envUint(string calldata name) external view returns (uint256)",
     "etch(address account, bytes calldata code) external",
     "expectEmit(bool topic1, bool topic2, bool topic3, bool data) external",
     "expectRevert() external",

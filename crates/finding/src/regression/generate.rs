@@ -192,6 +192,7 @@ impl TestFiles {
     }
 
     fn placed(&self, draft: &Draft) -> Result<GeneratedTest, RegressionError> {
+        super::secrets::check(draft.variables.iter().chain(&draft.set_up).chain(&draft.test).chain(&draft.helpers))?;
         let (name, after) = match self.text.as_deref().filter(|text| !text.trim().is_empty()) {
             None => (draft.test.as_ref().map(|test| test.name.clone()).unwrap_or_default(), file(draft)),
             Some(text) => {

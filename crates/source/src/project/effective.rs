@@ -115,7 +115,9 @@ impl Project {
         };
         tools.chain.host = match &self.host {
             Some(host) if trusted => {
-                Some(Arc::new(HostAccess { variables: self.environment.expanded(), ..host.clone() }))
+                let variables = self.environment.expanded();
+                crate::secrets::add_environment(&variables);
+                Some(Arc::new(HostAccess { variables, ..host.clone() }))
             }
             _ => None,
         };

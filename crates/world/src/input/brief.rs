@@ -1,6 +1,7 @@
 //! Abbreviates long values for display: `1e18`, `2^256 − 1`, `0x1234…abcd`. The result is lossy and is never parsed.
 
 use alloy_primitives::U512;
+use bellwether_source::secrets;
 
 /// The most digits that are printed in full. Heuristic: amounts below a million with 18 decimals.
 const MAX_DIGITS: usize = 24;
@@ -27,6 +28,12 @@ pub fn short(text: &str) -> String {
         return format!("address(0x{})", text[2..].trim_start_matches('0').to_lowercase());
     }
     let (word, unit) = text.split_at(text.find(' ').unwrap_or(text.len()));
+    // The first and last digits of a secret could not be masked later.
+    if word.starts_with(|first: char| first.is_ascii_digit() || first == '-')
+        && let Some(label) = secrets::label_in(word)
+    {
+        return label + unit;
+    }
     if let Some(hex) = word.strip_prefix("0x") {
         let is_long = word.len() > MAX_HEX && hex.bytes().all(|byte| byte.is_ascii_hexdigit());
         return match is_long {

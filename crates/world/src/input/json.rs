@@ -1,8 +1,12 @@
 //! The JSON format of deployments, transactions and sequences in corpus entries and FINDING.json. Parsing uses `args`,
-//! and falls back to `calldata`, which is written for readers and for tools without an ABI encoder.
+//! and falls back to `calldata`, which is written for readers and for tools without an ABI encoder. Secrets
+//! from the environment are [sealed](secrets::seal).
 
 use alloy_primitives::{Address, U256, hex};
+use bellwether_evm::evm::derive_key;
+use bellwether_source::secrets;
 use serde_json::{Map, Value as Json, json};
+use std::borrow::Cow;
 
 use super::calls::{CallId, CallTable, Instance, InstanceId, Origin};
 use super::encode::{decode, encode};
@@ -32,6 +36,7 @@ impl Transaction {
         if let Some(callback) = &self.callback {
             json["reaction"] = callback.to_json(calls);
         }
+        secrets::seal(&mut json);
         json
     }
 
@@ -41,6 +46,7 @@ impl Transaction {
     ///
     /// If a field is missing or malformed, or the function is unknown. The error names the field.
     pub fn from_json(json: &Json, calls: &CallTable) -> Result<Self, InputError> {
+        let json = &*unsealed(json)?;
         let target = target(json, calls)?;
         let signature = string(json, "function")?;
         let function = calls.instance(target).interface.by_signature(signature).ok_or_else(|| {
@@ -123,7 +129,10 @@ impl Deployment {
         encode(&self.arguments, &mut calldata);
         let instance = calls.instance(self.instance);
         let constructor = &instance.interface.constructor;
-        call(instance, constructor, &self.arguments, self.sender, self.value, EnvStep::default(), &calldata)
+        let mut json =
+            call(instance, constructor, &self.arguments, self.sender, self.value, EnvStep::default(), &calldata);
+        secrets::seal(&mut json);
+        json
     }
 
     /// The deployment that a JSON form describes.
@@ -132,6 +141,7 @@ impl Deployment {
     ///
     /// Names the field that is absent or malformed; `function`, if the constructor takes other parameters now.
     pub fn from_json(json: &Json, calls: &CallTable) -> Result<Self, InputError> {
+        let json = &*unsealed(json)?;
         let instance = target(json, calls)?;
         let constructor = &calls.instance(instance).interface.constructor;
         let signature = string(json, "function")?;
@@ -251,6 +261,10 @@ fn call(
         json["coinbase"] = json!(address.to_string());
     }
     json
+}
+
+fn unsealed(json: &Json) -> Result<Cow<'_, Json>, InputError> {
+    secrets::unseal(json, derive_key).map_err(|missing| InputError::invalid("args", missing.to_string()))
 }
 
 fn object(json: &Json) -> Result<&Map<String, Json>, InputError> {

@@ -5,6 +5,7 @@ use crate::input::{CallTable, Sequence, Setup, Transaction};
 use bellwether_source::{
     compile::{hash, write_atomically},
     project::read_text,
+    secrets::mask_document,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
@@ -44,7 +45,8 @@ impl PlanStore {
     }
 
     pub(super) fn write(&self, contract: (&str, &str), searches: &Searches) {
-        let text = serde_json::to_string(searches).and_then(|text| serde_json::to_string(&(digest(&text), text)));
+        let text = serde_json::to_string(searches).map(|text| mask_document(&text, &[]).into_owned());
+        let text = text.and_then(|text| serde_json::to_string(&(digest(&text), text)));
         if let Err(error) = text.map_err(Into::into).and_then(|text| write_atomically(&self.path(contract), &text)) {
             tracing::debug!(contract = contract.1, %error, "a plan is not stored");
         }

@@ -99,7 +99,7 @@ fn write(waiting: &Receiver<LogEntry>) {
     for entry in waiting {
         // There is nowhere to report a write error.
         let _ = match entry {
-            LogEntry::Line(text) => std::io::stderr().write_all(&text),
+            LogEntry::Line(text) => crate::output::LogOutput.write_all(&text),
             LogEntry::Flush(written) => {
                 let _ = written.send(());
                 Ok(())

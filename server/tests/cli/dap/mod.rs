@@ -1,6 +1,6 @@
 //! `bellwether dap`, and the causes that a report gives.
 
-mod adapter;
+pub(crate) mod adapter;
 
 use crate::{client::project::Project, support::executable};
 use adapter::Adapter;

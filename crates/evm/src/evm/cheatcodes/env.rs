@@ -10,7 +10,7 @@ use super::{
 };
 use crate::evm::cheatcode_state::MAX_NAMED;
 use alloy_dyn_abi::{DynSolType, DynSolValue};
-use bellwether_source::project::HostInput;
+use bellwether_source::{project::HostInput, secrets};
 use std::{borrow::Cow, sync::Arc};
 
 /// The longest variable name or value, in bytes. Heuristic.
@@ -19,7 +19,8 @@ const MAX_VARIABLE: usize = 1 << 14;
 pub(super) const FAMILY: CheatFamily = CheatFamily {
     title: "Environment",
     about: "In a trusted workspace (`--trust`), tests read the process environment and `.env`. Otherwise they see \
-            only what they set with `setEnv`, and `envOr` returns its default.",
+            only what they set with `setEnv`, and `envOr` returns its default. \
+            Keys, mnemonics and tokens are [masked](secrets.md) in all output.",
     cheatcodes: &[
         supported("setEnv(string,string)", "", set, "Sets a variable, for this test only."),
         supported("envExists(string)", "bool", exists, "Whether a variable is set."),
@@ -112,12 +113,24 @@ fn variable<'a>(call: &'a CheatCall<'_>, name: &str) -> Result<Cow<'a, str>, Che
         host.reads.record(HostInput::Variable(name.to_owned()));
     }
     match host.and_then(|host| host.variables.get(name)) {
-        Some(value) => Ok(hide_key(call, value).filter(|_| uses_forks(call)).map_or(value.into(), Cow::Owned)),
+        Some(value) => match hide_key(call, value).filter(|_| uses_forks(call)) {
+            Some(url) => Ok(url.into()),
+            None => {
+                record_secrets(call, name, value);
+                Ok(value.into())
+            }
+        },
         None if host.is_some() => Err(CheatError::new(format!("environment variable {name:?} not found"))),
         None => Err(CheatError::Unsupported(
             format!("`{name}` is read only in a trusted workspace; trust it, or pass --trust").into(),
         )),
     }
+}
+
+fn record_secrets(call: &CheatCall<'_>, name: &str, value: &str) {
+    let build = call.build();
+    let sources = build.into_iter().flat_map(|build| &build.sources).map(|source| &*source.text);
+    secrets::record_read(name, value, build.map_or("", |build| &build.id), sources);
 }
 
 /// Reads a variable without a default. In fork tests, an unset variable usually means missing configuration, not a bug.

@@ -11,6 +11,7 @@ use crate::evm::{
     ecdsa::{PrivateKey, Signed},
 };
 use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
+use bellwether_source::secrets::{self, Derivation};
 use std::sync::Arc;
 
 /// The gas of a curve operation: the price of `ecrecover`.
@@ -229,7 +230,17 @@ fn derive<const PATH: bool, const LANGUAGE: bool>(call: &mut CheatCall<'_>, argu
     call.charge(DERIVE_GAS)?;
     let (path, index) = if PATH { (arguments.text(1)?, 2) } else { (mnemonic::DEFAULT_PATH.into(), 1) };
     let language = if LANGUAGE { arguments.text(index + 1)? } else { mnemonic::ENGLISH.into() };
-    mnemonic::derive(&arguments.text(0)?, &language, &path, arguments.word(index)?).map(returns::word)
+    let (words, index) = (arguments.text(0)?, arguments.word(index)?);
+    let key = mnemonic::derive(&words, &language, &path, index)?;
+    let path = path.trim_end_matches('/').to_owned();
+    let derivation = Derivation { language: language.into_owned(), path, index: index.saturating_to() };
+    secrets::record_derived_key(&words, derivation, key);
+    Ok(returns::word(key))
+}
+
+/// The private key that `deriveKey` returns; `None` if it reverts.
+pub fn derive_key(words: &str, derivation: &Derivation) -> Option<U256> {
+    mnemonic::derive(words, &derivation.language, &derivation.path, U256::from(derivation.index)).ok()
 }
 
 /// A key of the public mnemonic from which Hardhat and Anvil derive their default accounts.

@@ -26,6 +26,8 @@ pub const FORM: &str = "1";
 pub(super) const ENTRY_FORMAT: u64 = 2;
 /// Adds a `reaction` that returns several `words`. Only a sequence with one has this format.
 pub(super) const ENTRY_FORMAT_WITH_RETURNED_WORDS: u64 = 3;
+/// Allows references to secrets in a call. Only a sequence with one has this format.
+pub(super) const ENTRY_FORMAT_WITH_SECRETS: u64 = 4;
 /// The maximum number and total size of a contract's stored sequences. Heuristic: the excess is soon rediscovered.
 pub(in crate::corpus) const MAX_ENTRIES: usize = 1024;
 pub(in crate::corpus) const MAX_ENTRY_BYTES: u64 = 8 << 20;
@@ -60,7 +62,7 @@ impl Kind {
     /// The newest format of this kind that this release reads.
     pub(super) fn newest_format(self) -> u64 {
         match self {
-            Self::Entry => ENTRY_FORMAT_WITH_RETURNED_WORDS,
+            Self::Entry => ENTRY_FORMAT_WITH_SECRETS,
             Self::Finding => Saved::NEWEST_FORMAT,
         }
     }

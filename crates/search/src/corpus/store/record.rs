@@ -1,7 +1,8 @@
 //! Serializes a sequence or a finding as one file, and parses it against the contract's current interface.
 
-use super::folder::{ENTRY_FORMAT, ENTRY_FORMAT_WITH_RETURNED_WORDS, Kind};
+use super::folder::{ENTRY_FORMAT, ENTRY_FORMAT_WITH_RETURNED_WORDS, ENTRY_FORMAT_WITH_SECRETS, Kind};
 use bellwether_finding::{Finding, NewerFormat, Saved, check_format};
+use bellwether_source::secrets::is_sealed;
 use bellwether_world::{
     harness::Key,
     input::{Adapted, CallTable, Sequence},
@@ -51,9 +52,15 @@ pub struct NewerFinding {
 /// The text of a sequence, one call a line.
 pub(in crate::corpus) fn entry(key: &Key, table: &CallTable, sequence: &Sequence) -> String {
     let calls = calls_of(table, sequence);
+    let format = if is_sealed(&calls) {
+        ENTRY_FORMAT_WITH_SECRETS
+    } else if sequence.has_returned_words() {
+        ENTRY_FORMAT_WITH_RETURNED_WORDS
+    } else {
+        ENTRY_FORMAT
+    };
     let calls: Vec<String> = calls.as_array().into_iter().flatten().map(|call| format!("    {call}")).collect();
     let (contract, file) = (json!(key.name), json!(key.file));
-    let format = if sequence.has_returned_words() { ENTRY_FORMAT_WITH_RETURNED_WORDS } else { ENTRY_FORMAT };
     format!(
         "{{\n  \"format\": {format},\n  \"contract\": {contract},\n  \"file\": {file},\n  \"sequence\": [\n{}\n  ]\n}}\n",
         calls.join(",\n")
