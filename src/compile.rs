@@ -12,13 +12,4 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-pub use bellwether_source::compile::{
-    AddressFlow, Ast, Build, Bytecode, Comments, CompileStage, Compiler, CompilerEvent, Contract, ContractDeclaration,
-    ContractId, ContractKind, Decider, Decision, Declarations, Diagnostic, Enum, Files, Holder, IncrementalCompiler,
-    IntegerType, Jump, LeftOut, LineIndex, Link, Listener, MemberWrite, NO_ANSWER, NeededCompiler, NoCompiler, Node,
-    NodeKind, Operation, OperationKind, Parameters, Placements, PointerPlacement, RawAccess, Severity, SlotCall,
-    SlotConstant, SlotExpression, SlotMention, SlotOperator, SlotParameter, SlotValue, SolcError, Source,
-    SourceElement, SourceId, SourceRange, Span, StructDeclaration, StructUse, Timeouts, Toolchain, Uses,
-    VariableDeclaration, WantedCompiler, WrittenHash, cache_folder, command, default_cache, is_gap, needed_compilers,
-    programs_in, project_folder, read_source_map, used_as, value_bytes,
-};
+pub use bellwether_source::compile::{Build, Compiler, Contract, ContractId, Diagnostic, Severity, default_cache};

@@ -4,7 +4,7 @@
 //! [`Campaign`](fuzz::Campaign). The campaign sends [`Event`](fuzz::Event)s until it is stopped, and takes a new build after each
 //! edit. Each [`Finding`](finding::Finding) has been replayed from a fresh deployment.
 //!
-//! This crate is the stable API. It re-exports or adapts the inner crates, which `ARCHITECTURE.md` maps.
+//! This crate is the stable API. It re-exports names of the inner crates, which `ARCHITECTURE.md` maps.
 //!
 //! ```
 //! use bellwether::{
@@ -30,23 +30,32 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-pub mod code;
-mod compat;
 pub mod compile;
-mod convert;
-pub mod corpus;
-pub mod diff;
-pub mod evm;
-pub mod finding;
-pub mod fuzz;
-pub mod harness;
-pub mod input;
-pub mod lookahead;
-pub mod oracle;
 pub mod project;
-pub mod report;
-pub mod solve;
-pub mod tuning;
-pub mod world;
 
-pub use compat::{archive, subject};
+/// Failures that were replayed from a fresh deployment.
+pub mod finding {
+    pub use bellwether_finding::Finding;
+}
+
+/// A [`Campaign`](fuzz::Campaign) fuzzes a project across its builds. A [`Fuzzer`](fuzz::Fuzzer) is one worker's part of the
+/// [`Session`](fuzz::Session) of one contract.
+pub mod fuzz {
+    pub use bellwether_campaign::Campaign;
+    pub use bellwether_fuzzer::{Event, EventSink, Fuzzer, Options, Session};
+}
+
+/// A contract and its world, ready to run.
+pub mod harness {
+    pub use bellwether_world::harness::Harness;
+}
+
+/// Calls and sequences of calls, and their generation.
+pub mod input {
+    pub use bellwether_world::input::{Callback, CallbackAction, Generator, Sequence, Transaction};
+}
+
+/// A contract with its deployed dependencies and accounts.
+pub mod world {
+    pub use bellwether_world::world::World;
+}

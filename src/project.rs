@@ -9,10 +9,4 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-pub use crate::compat::project::*;
-pub use bellwether_source::project::{
-    CONFIG_FILE, CompilerConfig, CompilerDiagnostics, Config, DiffSettings, EvmVersion, FileRole, ForkSettings,
-    FunctionFilter, IgnoreRule, Layout, Level, LevelRule, MAX_MIB, PlaceNames, PlaceRule, Products, Project,
-    ProjectError, ProjectWarning, PropertyConfig, PropertyConfigs, Remapping, Run, Scope, Setting, SettingKind,
-    Settings, SolcChoice, TestConfig, TestMode, WorldConfig, Written, check_glob, read_bytes, read_text,
-};
+pub use bellwether_source::project::{Config, Level, Project, ProjectError};

@@ -3,7 +3,7 @@
 
 #![no_main]
 
-use bellwether::input::{Parameter, Type, Value, ValuePart, encode, set_word, words};
+use bellwether_world::input::{Parameter, Type, Value, ValuePart, encode, set_word, words};
 use libfuzzer_sys::fuzz_target;
 
 /// The maximum nesting of types.
@@ -39,7 +39,7 @@ fuzz_target!(|data: &[u8]| {
     for (mut value, parameter) in values.into_iter().zip(&parameters) {
         let words: Vec<_> = words(&value, &parameter.ty).into_iter().take(64).collect();
         for (position, word) in words {
-            assert_eq!(bellwether::input::words::word(&value, &position), Some(word), "{position:?}");
+            assert_eq!(bellwether_world::input::words::word(&value, &position), Some(word), "{position:?}");
             let before = value.clone();
             // A decoded length may exceed the engine's own limit.
             assert!(set_word(&mut value, &parameter.ty, &position, word) || position.part == ValuePart::Length);

@@ -3,7 +3,7 @@
 
 #![no_main]
 
-use bellwether::compile::{Jump, SourceElement, SourceId, read_source_map};
+use bellwether_source::compile::{Jump, SourceElement, SourceId, read_source_map};
 use libfuzzer_sys::fuzz_target;
 use std::collections::BTreeMap;
 

@@ -9,7 +9,6 @@ mod choices;
 mod deep;
 mod enablers;
 mod exchange;
-mod facade;
 mod findings;
 mod fixtures;
 mod golden;

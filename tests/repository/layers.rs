@@ -20,8 +20,7 @@ const LAYERS: [(&str, &[&str]); 7] = [
 ];
 
 fn imports(folder: &Path) -> Imports {
-    // Re-exports and aliases cross layers. The `deprecated` lint keeps the engine from using the aliases.
-    Imports::of_crates(&[folder.join("src")]).without("compat")
+    Imports::of_crates(&[folder.join("src")])
 }
 
 #[test]

@@ -5,6 +5,5 @@
 //!
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
-mod compat;
 pub mod lookahead;
 pub mod solve;

@@ -7,5 +7,4 @@
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
 pub mod code;
-pub mod compat;
 pub mod evm;

@@ -5,7 +5,6 @@
 //!
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
-mod compat;
 pub mod corpus;
 pub mod search;
 pub mod tuning;

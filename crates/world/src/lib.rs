@@ -6,7 +6,6 @@
 //!
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
-mod compat;
 pub mod harness;
 pub mod input;
 pub mod recording;

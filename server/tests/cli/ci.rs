@@ -358,8 +358,6 @@ fn the_action_fits_its_schema_and_scripts_pass_shellcheck() {
         ".ci/common.sh",
         ".ci/install",
         "tools/plant-faults",
-        "tools/api-usage/record",
-        "tools/api-usage/rustdoc-json",
         "server/tests/releases/record.sh",
         "tests/support/cached_solc.sh",
         "tests/support/shared_solc.sh",

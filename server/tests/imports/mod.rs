@@ -65,14 +65,6 @@ impl Imports {
         Self { all: files.iter().flat_map(read).collect() }
     }
 
-    /// Removes all imports to or from a top-level module.
-    #[allow(dead_code, reason = "only the engine has such a module")]
-    pub(crate) fn without(mut self, module: &str) -> Self {
-        self.all
-            .retain(|import| [&import.from, &import.to].iter().all(|path| path.first().is_none_or(|it| it != module)));
-        self
-    }
-
     /// All imports, file by file.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Import> {
         self.all.iter()

@@ -97,8 +97,6 @@ pub struct Executor {
     runs: u64,
     /// The last call.
     call: Option<Call>,
-    /// The last call as the released API lends it, made on request.
-    pub(crate) released_call: OnceCell<crate::compat::Call>,
     /// The state after the last call, computed lazily.
     after: OnceCell<Snapshot>,
     /// Whether the last call succeeded.
@@ -183,7 +181,6 @@ impl Executor {
             entered: None,
             runs: 0,
             call: None,
-            released_call: OnceCell::new(),
             after: OnceCell::new(),
             succeeded: false,
             is_light: false,
@@ -349,7 +346,6 @@ impl Executor {
             tracer.borrow_mut().begin();
         }
         self.call = Some(call.clone());
-        self.released_call.take();
         self.after.take();
         cheatcodes::set_block(&mut ctx.block, call.moment);
         let (kind, gas_limit) = match &call.target {

@@ -5,7 +5,6 @@
 mod boundary;
 mod chain;
 mod choices;
-mod compat;
 mod config;
 pub mod crytic;
 mod denied_warnings;

@@ -9,6 +9,3 @@ pub use self::{
     files::{FOLDER, RecordingError, files, is_recording},
     format::{Action, Call, Code, Create2, Deploy, FORMAT, RecordedStep, Recording, Segment},
 };
-
-/// The released name.
-pub type Step = RecordedStep;

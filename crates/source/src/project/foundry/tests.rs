@@ -267,7 +267,6 @@ fn ignored_keys_are_named() {
     );
     let advisory = Vec::from_iter(project.warnings.iter().map(|warning| project.is_advisory(warning)));
     assert_eq!(advisory, [false, true, false, true]);
-    assert_eq!(Vec::from_iter(project.warnings.iter().map(ProjectWarning::is_advisory)), advisory);
     assert_eq!(
         tree.show_warnings(&project),
         [

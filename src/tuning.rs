@@ -1,3 +1,0 @@
-//! The search parameters.
-
-pub use bellwether_search::tuning::Tuning;
