@@ -23,15 +23,17 @@ use std::{
     sync::Arc,
 };
 
-const RELEASES: [&str; 6] = ["4b5604b", "5b796c7", "82cbfae", "5e34eea8", "ba83c839", "95989edc"];
+const RELEASES: [&str; 7] = ["4b5604b", "5b796c7", "82cbfae", "5e34eea8", "ba83c839", "95989edc", "743a1c45"];
 /// The index of the first release with samples of signatures, callbacks with several calls, a fleet and accepted behaviour.
 const FULLY_SAMPLED: usize = 2;
 /// The samples with test steps, annotation findings and generated tests.
-const WITH_TESTS: [&str; 3] = ["5e34eea8-tests", "ba83c839-tests", "95989edc-tests"];
+const WITH_TESTS: [&str; 4] = ["5e34eea8-tests", "ba83c839-tests", "95989edc-tests", "743a1c45-tests"];
 /// The samples with a recording, and with a corpus and a finding in its world.
 const WITH_RECORDING: [&str; 2] = ["ba83c839-recording", "95989edc-recording"];
 /// The sample with gas limits, proxies and sequences of 65 calls.
 const WITH_INPUTS: &str = "95989edc-inputs";
+/// The sample with a callback under a gas limit, and with one that returns several words.
+const WITH_CALLBACKS: &str = "743a1c45-inputs";
 
 fn recorded(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases").join(name)
@@ -55,7 +57,11 @@ fn sample(name: &str) -> Project {
 }
 
 fn projects_with_findings() -> impl Iterator<Item = Project> {
-    projects().into_iter().chain(WITH_TESTS.map(sample)).chain(WITH_RECORDING.map(sample)).chain([sample(WITH_INPUTS)])
+    projects()
+        .into_iter()
+        .chain(WITH_TESTS.map(sample))
+        .chain(WITH_RECORDING.map(sample))
+        .chain([WITH_INPUTS, WITH_CALLBACKS].map(sample))
 }
 
 fn edit(project: &Project, file: &str, old: &str, new: &str) {
@@ -112,11 +118,11 @@ fn assert_keeps_keys(old: &Value, new: &Value) {
 #[test]
 fn every_call_of_a_stored_corpus_is_loaded() {
     let calls = |sequence: &Value| {
-        let fields = ["function", "args", "sender", "value", "delay_seconds", "delay_blocks", "reaction"];
+        let fields = ["function", "args", "sender", "value", "delay_seconds", "delay_blocks", "reaction", "gas_limit"];
         let calls = sequence.as_array().unwrap().iter().map(|call| json!(fields.map(|field| &call[field])));
         calls.collect::<Value>().to_string()
     };
-    for project in projects() {
+    for project in projects().into_iter().chain([sample(WITH_CALLBACKS)]) {
         let stored = files(&project.path("corpus"));
         let stored: BTreeSet<_> = stored.iter().map(|file| calls(&read(file)["sequence"])).collect();
         assert!(stored.len() > 5);
@@ -218,7 +224,7 @@ fn every_setting_keeps_its_values() {
             for value in setting["values"].as_array().unwrap() {
                 let warnings = Config::from_json(&json!({ key: value })).1;
                 // 4b5604b accepted this key and never read it.
-                let is_expected = |warning: String| key == "test.framework" && warning.contains("never had an effect");
+                let is_expected = |warning: String| key == "test.framework" && warning.contains("unknown setting");
                 assert!(warnings.iter().map(ToString::to_string).all(is_expected), "{release}: {warnings:?}");
             }
         }
@@ -269,11 +275,15 @@ fn the_server_opens_an_old_cache_and_keeps_its_methods() {
 #[test]
 fn the_findings_of_a_fleet_load() {
     let ids = |report: &Value| -> BTreeSet<String> {
-        // No release shares a finding with a gas limit, which has format 3.
-        let shared = report["findings"].as_array().unwrap().iter().filter(|finding| finding["format"] != 3);
+        // No release shares a finding with a gas limit, which has format 3 or 5.
+        let shared = report["findings"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter(|finding| finding["format"] != 3 && finding["format"] != 5);
         shared.map(|finding| finding["id"].to_string()).collect()
     };
-    for project in projects().into_iter().skip(FULLY_SAMPLED).chain([sample(WITH_INPUTS)]) {
+    for project in projects().into_iter().skip(FULLY_SAMPLED).chain([WITH_INPUTS, WITH_CALLBACKS].map(sample)) {
         let new = run(&project, "fuzz . --corpus shared --workers 1 --executions 1 --format json --quiet", 1);
         assert_eq!(ids(&serde_json::from_str(&new).unwrap()), ids(&read(&project.path("report.json"))));
     }
@@ -337,7 +347,7 @@ fn stored_test_steps_run_without_their_test() {
 #[test]
 fn generated_tests_can_be_extended_and_pass_after_the_fix() {
     // Before 95989edc, a generated contract also ran the test that it inherited.
-    for (project, tests) in WITH_TESTS.map(sample).into_iter().zip([5, 5, 4]) {
+    for (project, tests) in WITH_TESTS.map(sample).into_iter().zip([5, 5, 4, 4]) {
         project.add_copy(&project.path("generated"), "test");
         let output = run(&project, "test findings", 0);
         assert_eq!([" is already in ", " written to "].map(|words| output.matches(words).count()), [2, 1], "{output}");

@@ -94,6 +94,8 @@ fi
 if [ -d "$release-inputs" ]; then
   cd "$release-inputs"
   rm -rf corpus findings shared
+  # The search does not make every kind of call that a corpus can hold.
+  if [ -d given ]; then cp -R given corpus; fi
   "$executable" fuzz . --workers 1 --seed 1 --executions 30000 --format json \
     --out report.json --corpus corpus --findings findings || [ $? = 1 ]
   "$executable" fuzz . --workers 1 --seed 1 --executions 30000 --join ./shared >/dev/null || [ $? = 1 ]

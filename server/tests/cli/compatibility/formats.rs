@@ -1,6 +1,6 @@
 //! Each stored file names its format, and one of a later release is refused and kept.
 
-use super::{WITH_INPUTS, edit, fuzz, read, run, sample};
+use super::{WITH_CALLBACKS, WITH_INPUTS, edit, fuzz, read, run, sample};
 use crate::{client::project::Project, support::files::files};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, fs, path::PathBuf};
@@ -31,14 +31,15 @@ fn make_newer(project: &Project, folder: &str) -> Vec<(PathBuf, Value)> {
 }
 
 #[test]
-fn findings_of_formats_2_to_4_replay() {
-    let project = sample(WITH_INPUTS);
+fn findings_of_formats_2_to_6_replay() {
     let mut formats = BTreeSet::new();
-    for file in files(&project.path("findings")) {
-        run(&project, &format!("replay findings/{}", file.file_name().unwrap().display()), 0);
-        formats.insert(read(&file)["format"].as_u64().unwrap());
+    for project in [WITH_INPUTS, WITH_CALLBACKS].map(sample) {
+        for file in files(&project.path("findings")) {
+            run(&project, &format!("replay findings/{}", file.file_name().unwrap().display()), 0);
+            formats.insert(read(&file)["format"].as_u64().unwrap());
+        }
     }
-    assert_eq!(formats, [2, 3, 4].into());
+    assert_eq!(formats, [2, 3, 4, 5, 6].into());
 }
 
 #[test]
