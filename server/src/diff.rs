@@ -83,7 +83,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         project
     })?;
     let RunSetup { project, interrupted, .. } = &setup;
-    let configured = || project.diff_settings().base.clone();
+    let configured = || project.config.diff_base.clone();
     let base = arguments.base.clone().or_else(configured).unwrap_or_else(|| "HEAD".to_owned());
     let commit = baseline::commit(project, &base, arguments.search.trust)?;
     let mut baseline = Baseline::of_commit(project, &base, &commit, arguments.search.trust)?;

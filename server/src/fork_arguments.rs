@@ -1,6 +1,6 @@
 //! The options that choose a fork, for each command that runs tests.
 
-use bellwether_source::project::{ForkSettings, Project};
+use bellwether_source::project::{Config, ForkSettings, Project};
 
 #[derive(Clone, clap::Args)]
 pub(crate) struct ForkArguments {
@@ -14,7 +14,7 @@ pub(crate) struct ForkArguments {
 
 impl ForkArguments {
     pub(crate) fn configure(&self, project: &mut Project) {
-        project.configure_fork(self.settings());
+        project.configure(Config { fork: self.settings(), ..Config::default() });
     }
 
     pub(crate) fn has_url(&self) -> bool {

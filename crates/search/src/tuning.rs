@@ -4,30 +4,9 @@
 
 pub mod overrides;
 
-/// Declares the parameters, their defaults, and access by name. Adding a field to the public [`Tuning`] would be a
-/// breaking change, so a new parameter goes below `private`.
+/// Declares the parameters, their defaults, and access by name.
 macro_rules! tuning {
-    ($( $(#[$doc:meta])* $name:ident: $type:ty = $value:expr; )*
-     [private] $( $(#[$private_doc:meta])* $private:ident: $private_type:ty = $private_value:expr; )*) => {
-        /// All search parameters. [`Tuning`] is the public subset.
-        #[derive(Debug, Clone)]
-        pub struct SearchParameters {
-            $( $(#[$doc])* pub $name: $type, )*
-            $( $(#[$private_doc])* pub $private: $private_type, )*
-        }
-
-        impl From<Tuning> for SearchParameters {
-            fn from(view: Tuning) -> Self {
-                Self { $( $name: view.$name, )* $( $private: $private_value, )* }
-            }
-        }
-
-        impl SearchParameters {
-            fn view(&self) -> Tuning {
-                Tuning { $( $name: self.$name, )* }
-            }
-        }
-
+    ($( $(#[$doc:meta])* $name:ident: $type:ty = $value:expr; )*) => {
         /// The search parameters.
         #[derive(Debug, Clone, PartialEq, Eq)]
         pub struct Tuning {
@@ -204,7 +183,7 @@ tuning! {
     /// Transactions before a first build tries to prove its targets unreachable. Most are reached by then.
     late_proofs: u64 = 20_000;
 
-    [private]
+    // Test contracts, and long sequences.
 
     /// `mutations_per_entry` in a test contract.
     test_mutations_per_entry: u32 = 4;
@@ -222,19 +201,6 @@ impl Tuning {
     /// The tuning for test contracts, whose handlers are written for long sequences with arbitrary arguments: longer
     /// walks and sequences, and fewer mutations per call.
     #[must_use]
-    pub fn of_tests(&self) -> Self {
-        SearchParameters::from(self.clone()).of_tests().view()
-    }
-}
-
-impl Default for SearchParameters {
-    fn default() -> Self {
-        Tuning::default().into()
-    }
-}
-
-impl SearchParameters {
-    /// See [`Tuning::of_tests`].
     pub fn of_tests(&self) -> Self {
         Self {
             mutations_per_entry: self.test_mutations_per_entry,

@@ -1,11 +1,5 @@
 //! A [`Span`] is a byte range of a source; a [`LineIndex`] turns its ends into lines and columns. Neither holds text.
 
-use std::{
-    any::Any,
-    panic::AssertUnwindSafe,
-    sync::{Arc, OnceLock},
-};
-
 /// Index of a source in the sources of a build.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SourceId(pub u32);
@@ -67,26 +61,13 @@ impl Span {
 #[derive(Debug, Clone, Default)]
 pub struct LineIndex {
     starts: Vec<u32>,
-    /// Private data of the build that owns this index: see `compile/details.rs`. It is never changed once it is set.
-    attachment: OnceLock<Arc<AssertUnwindSafe<Box<dyn Any + Send + Sync>>>>,
 }
 
 impl LineIndex {
     /// Indexes a text whose lines end in `\n`, `\r\n` or `\r`, as for solc's scanner and in LSP.
     pub fn new(text: &str) -> Self {
         let ends = memchr::memchr2_iter(b'\n', b'\r', text.as_bytes()).filter(|at| !text[*at..].starts_with("\r\n"));
-        Self { starts: std::iter::once(0).chain(ends.map(|at| at as u32 + 1)).collect(), ..Self::default() }
-    }
-
-    /// Sets the attachment, unless there is one.
-    #[doc(hidden)]
-    pub fn attach(&self, value: impl Any + Send + Sync) {
-        self.attachment.get_or_init(|| Arc::new(AssertUnwindSafe(Box::new(value))));
-    }
-
-    #[doc(hidden)]
-    pub fn attachment<T: Any>(&self) -> Option<&T> {
-        self.attachment.get()?.0.downcast_ref()
+        Self { starts: std::iter::once(0).chain(ends.map(|at| at as u32 + 1)).collect() }
     }
 
     /// The lines of a text without their ends: [`str::lines`] for all three line ends.

@@ -49,8 +49,8 @@ impl LayoutBaseline {
 
     /// Follows a project's settings. Returns whether they name another revision than before.
     pub(crate) fn configure(&mut self, project: &Project, requested: Option<&str>) -> bool {
-        let deployed = project.upgrade_from().filter(|revision| !revision.is_empty());
-        let revision = deployed.or(requested).or(project.diff_settings().base.as_deref()).map(str::to_owned);
+        let deployed = project.config.upgrade_from.as_deref().filter(|revision| !revision.is_empty());
+        let revision = deployed.or(requested).or(project.config.diff_base.as_deref()).map(str::to_owned);
         self.is_deployed = deployed.is_some();
         std::mem::replace(&mut self.revision, revision) != self.revision
     }

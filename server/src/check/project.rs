@@ -205,7 +205,7 @@ impl ProjectCheck<'_> {
         let revision = self.subject.edits.as_ref().map(|edits| edits.base.name.as_str());
         LayoutBaseline::configured(&project, revision).give_to(campaign, &project, build, self.arguments.search.trust);
         let Some(edits) = &self.subject.edits else { return Ok(None) };
-        if project.diff_settings().enabled == Some(false) {
+        if project.config.diff_enabled == Some(false) {
             return Ok(None);
         }
         let mut baseline = Baseline::read(&project, &edits.base.name, &edits.base.commit, self.arguments.search.trust)?;

@@ -20,7 +20,7 @@ impl Revisions {
         let repository = Repository::of(project, arguments.search.trust);
         let has_commit = repository.has_commit()?;
         let named = arguments.base.clone().or_else(|| variable("PRE_COMMIT_FROM_REF"));
-        let base = named.or_else(|| project.diff_settings().base.clone()).unwrap_or_else(|| "HEAD".to_owned());
+        let base = named.or_else(|| project.config.diff_base.clone()).unwrap_or_else(|| "HEAD".to_owned());
         let mut checked = arguments.staged.then_some(Version::Index);
         if base == "HEAD" && !has_commit {
             output::note("note: there is no git commit to compare with, so everything is checked");

@@ -227,7 +227,7 @@ impl Prepared {
                 }
                 Ok(event) => {
                     if let (Event::Worldless { build, contract, why, .. }, Some(builds)) = (&event, &mut self.builds) {
-                        builds.finalize(&build.awaited_by_setup(*contract, why));
+                        builds.finalize(&build.awaited_by_setup(*contract));
                     }
                     problems.push(event);
                 }

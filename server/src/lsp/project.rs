@@ -248,7 +248,10 @@ impl FuzzedProject {
     pub(super) fn mutate(&mut self, paused: bool) {
         let is_built = !self.queue.busy() && !self.queue.has_pending();
         let Some(compiled) = self.results.compiled.as_ref().filter(|_| is_built) else { return };
-        let is_idle = compiled.project.mutates_when_idle() && !paused && !self.is_active() && !self.waits_to_be_asked();
+        let is_idle = compiled.project.config.mutate_when_idle == Some(true)
+            && !paused
+            && !self.is_active()
+            && !self.waits_to_be_asked();
         let edits = self.results.behaviour.iter().filter(|_| is_idle).flat_map(|it| &it.1.edits).map(|it| &it.edit);
         let edited = edits.filter(|edit| !edit.function.is_empty());
         let edited = edited.map(|it| Scope { file: it.source.path.clone(), function: Some(it.function.clone()) });

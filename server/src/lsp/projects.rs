@@ -158,7 +158,7 @@ impl Projects {
     /// Sets the settings without rebuilding. Returns a warning if the `exchange` address is invalid.
     pub(super) fn set_settings(&mut self, settings: ClientSettings) -> Option<String> {
         self.settings = settings;
-        self.exchange.configure(&self.settings.user.config)
+        self.exchange.configure(&self.settings.user)
     }
 
     /// Runs the records that other machines shared.

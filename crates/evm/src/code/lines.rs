@@ -197,7 +197,7 @@ contract A {
             evm_version: Default::default(),
             settings: "".into(),
         };
-        Build { sources: vec![Arc::new(source)], contracts: vec![Arc::new(contract)], ..Build::default() }
+        Build::of(vec![Arc::new(source)], vec![Arc::new(contract)])
     }
 
     #[test]

@@ -105,7 +105,8 @@ mod tests {
 
     /// A build in which each contract has its own file and one byte of code.
     fn build(contracts: &[(&str, u8)], failed: &[&str]) -> Build {
-        let mut build = Build { failed: failed.iter().map(|name| (*name).to_owned()).collect(), ..Build::default() };
+        let mut build = Build::default();
+        build.failed.extend(failed.iter().map(|name| (*name).to_owned()));
         for (at, (name, code)) in (0..).zip(contracts) {
             let (text, path) = ("".into(), format!("/{name}").into());
             let (lines, ast) = (LineIndex::new(""), Arc::default());

@@ -302,7 +302,7 @@ mod tests {
             settings: "".into(),
         };
         let contracts = codes.into_iter().map(|codes| Arc::new(contract(codes))).collect();
-        Programs::of(&Build { contracts, ..Build::default() })
+        Programs::of(&Build::of(Vec::new(), contracts))
     }
 
     /// Runtime code that contains `number`, and creation code that embeds it. The prefixes are the same for every

@@ -456,7 +456,7 @@ mod tests {
             evm_version: Default::default(),
             settings: "".into(),
         };
-        Arc::new(Programs::of(&Build { contracts: vec![Arc::new(contract)], ..Build::default() }))
+        Arc::new(Programs::of(&Build::of(Vec::new(), vec![Arc::new(contract)])))
     }
 
     /// A recorder whose first frame runs that code.

@@ -14,7 +14,7 @@ use bellwether_search::{
     corpus::{LocalCorpus, Shared, State},
     search::{PackedSlots, Search},
     tuning::{
-        SearchParameters,
+        Tuning,
         overrides::{self, search_rng},
     },
 };
@@ -39,7 +39,7 @@ pub(super) enum InFlight {
 pub(super) struct Context {
     pub(super) session: Arc<Session>,
     pub(super) index: usize,
-    pub(super) tuning: Arc<SearchParameters>,
+    pub(super) tuning: Arc<Tuning>,
     pub(super) oracles: OracleSet,
     pub(super) rng: ChaCha8Rng,
     pub(super) generator: Generator,

@@ -12,7 +12,7 @@ use crate::{
 };
 use bellwether_evm::evm::Executor;
 use bellwether_fork::budget::catch;
-use bellwether_search::tuning::SearchParameters;
+use bellwether_search::tuning::Tuning;
 use bellwether_world::input::Sequence;
 use std::sync::{Arc, atomic::Ordering};
 
@@ -142,7 +142,7 @@ impl Fuzzer {
 
     /// The rounds until its next turn.
     pub fn rounds(&self) -> u64 {
-        let SearchParameters { idle_after, most_rounds, elsewhere_rounds, .. } = *self.cx.tuning;
+        let Tuning { idle_after, most_rounds, elsewhere_rounds, .. } = *self.cx.tuning;
         let rounds = 1 + self.cx.stale / idle_after.max(1);
         let rounds = if self.is_assigned_elsewhere { rounds.saturating_mul(elsewhere_rounds.max(1)) } else { rounds };
         let has_verdicts = !self.stages.has_unrun(UNIT_TESTS) && !self.cx.has_untried_tests;

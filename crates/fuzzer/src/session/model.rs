@@ -21,7 +21,7 @@ use bellwether_finding::Finding;
 use bellwether_oracle::oracle::{self, OracleSet, UserCheck, Violation, is_stated, traits};
 use bellwether_search::{
     corpus::{Coverage, InheritedCorpus, MemoryAccount, ReplayQueue, Share, Shared, exchange::GoalPart},
-    tuning::{SearchParameters, Tuning},
+    tuning::Tuning,
 };
 use bellwether_source::{
     compile::SourceId,
@@ -58,7 +58,7 @@ pub struct Session {
     config: RwLock<Config>,
     pub seed: u64,
     pub techniques: Techniques,
-    pub tuning: Arc<SearchParameters>,
+    pub tuning: Arc<Tuning>,
     quiet_after: u64,
     /// Whether the session only replays the stored corpus.
     pub(crate) replays_only: bool,
@@ -301,7 +301,7 @@ impl Session {
     /// Sets the search parameters.
     #[must_use]
     pub fn with_tuning(self, tuning: Tuning) -> Self {
-        Self { tuning: Arc::new(tuning.into()), ..self }
+        Self { tuning: Arc::new(tuning), ..self }
     }
 
     /// Sets the targets. Targets that are already covered, such as blocks unchanged since an earlier build, count as

@@ -118,7 +118,7 @@ impl TestVerdict {
             }
         };
         let tests = Interface::new(&build.contract(contract).abi, &|_| None).functions.into_iter().filter(is_test);
-        let status = match build.awaited_by_setup(contract, why).is_empty() {
+        let status = match build.awaited_by_setup(contract).is_empty() {
             true => Checked::Skipped(not_run(why)),
             false => Checked::Skipped(Skip::pending(why, "")),
         };

@@ -228,7 +228,7 @@ mod tests {
             evm_version: Default::default(),
             settings: "".into(),
         };
-        let build = Build { sources: vec![Arc::new(source)], contracts: vec![Arc::new(contract)], ..Build::default() };
+        let build = Build::of(vec![Arc::new(source)], vec![Arc::new(contract)]);
         let programs = Arc::new(Programs::of(&build));
         let mut harness = Harness::new(Arc::new(build), programs, ContractId(0)).unwrap();
         (harness.setup, harness.configured_calls) = (with_deposit(&harness, 5), 1);

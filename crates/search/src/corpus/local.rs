@@ -1,7 +1,7 @@
 //! [`LocalCorpus`] holds the entries and states that one fuzzer picks from.
 
 use super::{entry::Entry, state::State};
-use crate::tuning::SearchParameters;
+use crate::tuning::Tuning;
 use alloy_primitives::{
     Address, U256,
     map::{HashMap, HashSet},
@@ -15,7 +15,7 @@ const MAX_SLOTS: usize = 16_384;
 /// The entries and states of one fuzzer.
 #[derive(Debug)]
 pub struct LocalCorpus {
-    tuning: Arc<SearchParameters>,
+    tuning: Arc<Tuning>,
     pub entries: Vec<Arc<Entry>>,
     /// The number of times that each entry was picked.
     pub picks: Vec<u32>,
@@ -30,7 +30,7 @@ pub struct LocalCorpus {
 }
 
 impl LocalCorpus {
-    pub fn new(tuning: Arc<SearchParameters>) -> Self {
+    pub fn new(tuning: Arc<Tuning>) -> Self {
         Self {
             tuning,
             entries: Vec::new(),

@@ -1,7 +1,7 @@
 //! A [`PathConstraint`] describes how one run missed an [`Objective`]: the difference between two operands, its
 //! required value, and the earlier branches whose outcomes must not change.
 
-use crate::{corpus::Objective, tuning::SearchParameters};
+use crate::{corpus::Objective, tuning::Tuning};
 use alloy_primitives::U256;
 use bellwether_analysis::solve::{Difference, Integer, Relation};
 use bellwether_evm::{
@@ -50,12 +50,7 @@ pub(super) struct PathConstraint {
 impl PathConstraint {
     /// The constraint of a run; `None` if it did not execute the objective's branch or write. If it did so on several
     /// paths, successive attempts use them in turn, closest first.
-    pub(super) fn new(
-        objective: Objective,
-        observation: &Observation,
-        attempt: u32,
-        tuning: &SearchParameters,
-    ) -> Option<Self> {
+    pub(super) fn new(objective: Objective, observation: &Observation, attempt: u32, tuning: &Tuning) -> Option<Self> {
         let branches = &observation.branches;
         let (length, relation, operands) = match objective {
             Objective::Edge(side) => {
@@ -216,7 +211,7 @@ mod tests {
             Objective::Edge(Edge { program: PROGRAM, pc: 7, taken: true }),
             &seen,
             0,
-            &SearchParameters::default(),
+            &Tuning::default(),
         )
         .unwrap();
         // 41 itself would take the edge. 40 and 42 are equally close, and 40 comes first.
@@ -227,7 +222,7 @@ mod tests {
                 Objective::Edge(Edge { program: PROGRAM, pc: 7, taken: true }),
                 &far,
                 0,
-                &SearchParameters::default()
+                &Tuning::default()
             )
             .is_none(),
             "too many branches before it"
@@ -243,16 +238,13 @@ mod tests {
         let seen = observation(branches.to_vec(), vec![]);
         let side = Edge { program: PROGRAM, pc: 107, taken: true };
         let left = |attempt| {
-            PathConstraint::new(Objective::Edge(side), &seen, attempt, &SearchParameters::default())
-                .unwrap()
-                .operands
-                .left
+            PathConstraint::new(Objective::Edge(side), &seen, attempt, &Tuning::default()).unwrap().operands.left
         };
         assert_eq!([0, 1, 2, 3].map(left), [1, 50, 90, 1].map(U256::from));
 
         let turn = |before: usize| Objective::EdgeInContext { context: Edge::of(&branches[before]), edge: side };
         let behind = |objective| {
-            PathConstraint::new(objective, &seen, 0, &SearchParameters::default())
+            PathConstraint::new(objective, &seen, 0, &Tuning::default())
                 .map(|constraint| (constraint.prefix.len(), constraint.operands.left))
         };
         assert_eq!(behind(turn(0)), Some((1, U256::from(1))));
@@ -271,7 +263,7 @@ mod tests {
             objective,
             &observation(vec![branch(3, true, 1, 1), branch(9, false, 5, 8)], vec![]),
             0,
-            &SearchParameters::default(),
+            &Tuning::default(),
         )
         .unwrap();
         assert_eq!(constraint.required_change(), Integer::try_from(3).unwrap());
@@ -296,8 +288,7 @@ mod tests {
             seen.writes[0].at = Some((PROGRAM, 40));
             seen
         };
-        let constraint =
-            PathConstraint::new(objective, &wrote(U256::from(3), 1), 0, &SearchParameters::default()).unwrap();
+        let constraint = PathConstraint::new(objective, &wrote(U256::from(3), 1), 0, &Tuning::default()).unwrap();
         assert_eq!(
             constraint.operands.right,
             (SENTINEL_SLOT & !U256::from(7)) | U256::from(3),
@@ -309,13 +300,12 @@ mod tests {
                 Objective::ArbitraryWrite { program: PROGRAM, pc: 41 },
                 &wrote(U256::ZERO, 1),
                 0,
-                &SearchParameters::default()
+                &Tuning::default()
             )
             .is_none()
         );
         // The slot is the sentinel, but writing zero leaves it unchanged.
-        let nothing =
-            PathConstraint::new(objective, &wrote(SENTINEL_SLOT, 0), 0, &SearchParameters::default()).unwrap();
+        let nothing = PathConstraint::new(objective, &wrote(SENTINEL_SLOT, 0), 0, &Tuning::default()).unwrap();
         assert_eq!((nothing.relation, nothing.required_change()), (Relation::NonZero, Integer::ONE));
         assert_eq!(nothing.evaluate(&wrote(SENTINEL_SLOT, 5)).unwrap().left, U256::from(5));
     }

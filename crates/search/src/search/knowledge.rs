@@ -1,7 +1,7 @@
 //! [`Search`] is the state of the search between two attempts, and its settings.
 
 use super::{approach::Approach, preimages::Preimages, queue::ObjectiveQueue};
-use crate::{corpus::MemoryAccount, tuning::SearchParameters};
+use crate::{corpus::MemoryAccount, tuning::Tuning};
 use alloy_primitives::{
     Address, U256,
     map::{HashMap, HashSet},
@@ -40,17 +40,12 @@ pub struct Search {
     /// The budget that is left to the current attempt.
     pub(super) budget: WorkBudget,
     pub(super) switches: Switches,
-    pub(super) tuning: Arc<SearchParameters>,
+    pub(super) tuning: Arc<Tuning>,
 }
 
 impl Search {
     /// A search without any knowledge; the memory that it keeps is charged to `memory`.
-    pub fn new(
-        switches: Switches,
-        packed: PackedSlots,
-        tuning: Arc<SearchParameters>,
-        memory: Arc<MemoryAccount>,
-    ) -> Self {
+    pub fn new(switches: Switches, packed: PackedSlots, tuning: Arc<Tuning>, memory: Arc<MemoryAccount>) -> Self {
         Self {
             queue: ObjectiveQueue::new(tuning.clone()),
             approach: Approach::default(),

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     corpus::{Objective, State},
-    tuning::SearchParameters,
+    tuning::Tuning,
 };
 use bellwether_world::input::{CallTable, Setup, Transaction};
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use std::sync::Arc;
 /// One attempt to reach an objective.
 pub(super) struct ObjectiveSearch<'a, R: Runner> {
     pub(super) runner: &'a mut R,
-    pub(super) tuning: Arc<SearchParameters>,
+    pub(super) tuning: Arc<Tuning>,
     /// The attempt's starting state.
     pub(super) state: Arc<State>,
     pub(super) objective: Objective,

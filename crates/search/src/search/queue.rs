@@ -4,7 +4,7 @@
 
 use crate::{
     corpus::{Coverage, Entry, Objective, State},
-    tuning::SearchParameters,
+    tuning::Tuning,
 };
 use alloy_primitives::{
     Address, U256,
@@ -56,23 +56,23 @@ struct Wait {
 }
 
 impl Wait {
-    fn new(tuning: &SearchParameters) -> Self {
+    fn new(tuning: &Tuning) -> Self {
         Self { due: 0, next: tuning.objective_wait }
     }
 
     /// Records an attempt that is made now.
-    fn tried(&mut self, now: u64, tuning: &SearchParameters) {
+    fn tried(&mut self, now: u64, tuning: &Tuning) {
         self.due = now + self.next;
         self.next = (self.next + self.next / 4).min(tuning.max_objective_wait);
     }
 
     /// Doubles the next wait.
-    fn penalise(&mut self, tuning: &SearchParameters) {
+    fn penalise(&mut self, tuning: &Tuning) {
         self.next = (2 * self.next).min(tuning.max_objective_wait);
     }
 
     /// Ends the wait because there is something new to try, and shortens the next waits.
-    fn end(&mut self, tuning: &SearchParameters) {
+    fn end(&mut self, tuning: &Tuning) {
         self.due = 0;
         self.next = (self.next / 8).max(tuning.objective_wait);
     }
@@ -111,7 +111,7 @@ pub struct Candidate {
 /// All open objectives.
 #[derive(Debug)]
 pub struct ObjectiveQueue {
-    tuning: Arc<SearchParameters>,
+    tuning: Arc<Tuning>,
     open: Vec<Queued>,
     at: HashMap<Objective, usize>,
     /// No objective is due before this transaction count.
@@ -121,7 +121,7 @@ pub struct ObjectiveQueue {
 }
 
 impl ObjectiveQueue {
-    pub(super) fn new(tuning: Arc<SearchParameters>) -> Self {
+    pub(super) fn new(tuning: Arc<Tuning>) -> Self {
         Self { tuning, open: Vec::new(), at: HashMap::default(), earliest: 0, is_near_target: false }
     }
 
@@ -300,7 +300,7 @@ impl Queued {
     }
 
     /// Whether the objective is near a target, untried, and has no rank penalty.
-    fn is_near_target(&self, tuning: &SearchParameters) -> bool {
+    fn is_near_target(&self, tuning: &Tuning) -> bool {
         let is_near = match self.distance {
             TargetDistance::Zero => true,
             TargetDistance::Blocks(blocks) => blocks <= tuning.near_target,
@@ -309,7 +309,7 @@ impl Queued {
         is_near && self.attempts == 0 && self.rank == 0
     }
 
-    fn add(&mut self, entry: &Arc<Entry>, cost: U256, tuning: &SearchParameters) {
+    fn add(&mut self, entry: &Arc<Entry>, cost: U256, tuning: &Tuning) {
         if entry.covers_more {
             self.wait.end(tuning);
         }
@@ -385,8 +385,8 @@ mod tests {
         for (distance, reaches_target, is_near) in [
             (TargetDistance::Unguided, false, false),
             (TargetDistance::Zero, true, true),
-            (TargetDistance::Blocks(SearchParameters::default().near_target), false, true),
-            (TargetDistance::Blocks(SearchParameters::default().near_target + 1), false, false),
+            (TargetDistance::Blocks(Tuning::default().near_target), false, true),
+            (TargetDistance::Blocks(Tuning::default().near_target + 1), false, false),
             (TargetDistance::Unreachable, false, false),
         ] {
             let mut missed = ObjectiveQueue::new(Arc::default());
@@ -412,9 +412,9 @@ mod tests {
             missed.record_cost(
                 tried,
                 if tried == objective(1) {
-                    3 * SearchParameters::default().costly_attempt
+                    3 * Tuning::default().costly_attempt
                 } else {
-                    SearchParameters::default().costly_attempt / 2
+                    Tuning::default().costly_attempt / 2
                 },
             );
             tries[usize::from(tried == objective(2))] += 1;
@@ -477,11 +477,11 @@ mod tests {
 
     /// The number of failed attempts at an objective within this many transactions.
     fn tries(transactions: u64) -> u32 {
-        let mut wait = Wait::new(&SearchParameters::default());
+        let mut wait = Wait::new(&Tuning::default());
         let mut tries = 0;
         while wait.due < transactions {
             let now = wait.due;
-            wait.tried(now, &SearchParameters::default());
+            wait.tried(now, &Tuning::default());
             tries += 1;
         }
         tries
@@ -496,22 +496,22 @@ mod tests {
 
     #[test]
     fn progress_resets_the_backoff() {
-        let mut wait = Wait::new(&SearchParameters::default());
+        let mut wait = Wait::new(&Tuning::default());
         let mut now = 0;
         for _ in 0..20 {
-            wait.tried(now, &SearchParameters::default());
+            wait.tried(now, &Tuning::default());
             now = wait.due;
         }
         let long = wait.next;
-        wait.end(&SearchParameters::default());
-        assert!(wait.due == 0 && wait.next < long / 7 && wait.next >= SearchParameters::default().objective_wait);
-        wait.penalise(&SearchParameters::default());
-        wait.tried(now, &SearchParameters::default());
-        assert!(wait.due >= now + 2 * SearchParameters::default().objective_wait);
+        wait.end(&Tuning::default());
+        assert!(wait.due == 0 && wait.next < long / 7 && wait.next >= Tuning::default().objective_wait);
+        wait.penalise(&Tuning::default());
+        wait.tried(now, &Tuning::default());
+        assert!(wait.due >= now + 2 * Tuning::default().objective_wait);
         for _ in 0..500 {
-            wait.tried(now, &SearchParameters::default());
-            wait.penalise(&SearchParameters::default());
+            wait.tried(now, &Tuning::default());
+            wait.penalise(&Tuning::default());
         }
-        assert!(wait.due <= now + SearchParameters::default().max_objective_wait, "it is tried again some day");
+        assert!(wait.due <= now + Tuning::default().max_objective_wait, "it is tried again some day");
     }
 }

@@ -10,6 +10,7 @@ use super::{
     build::Diagnostic,
     cache::{Cache, hash},
     closures::FileId,
+    code_generation::CodeGeneration,
     compiled::CompiledFile,
     deep_json,
     file::File,
@@ -21,7 +22,7 @@ use super::{
     progress::{CompileStage, StageReporter},
     shifted_maps,
     solc::{Solc, SolcError},
-    standard_json::{self, CodeGeneration, Request},
+    standard_json::{self, Request},
 };
 use crate::project::{EvmVersion, FileRole, ProfileId, Project};
 use bellwether_syntax::storage_layout;

@@ -1,25 +1,25 @@
 //! A [`Build`] is the result of one compilation of a project: sources with their syntax trees, contracts with their bytecode,
-//! and the compiler's diagnostics. It is immutable, and knows nothing of how it was made.
+//! and the compiler's diagnostics. Its code never changes.
 
-use crate::project::{PropertyConfigs, TestConfig, read_bytes};
+pub use super::contract_id::ContractId;
+use super::{annotations::Annotations, code_generation::CodeGeneration, derived::Derived};
+use crate::project::{PropertyConfigs, TestConfig, ToolSettings, read_bytes};
 use alloy_json_abi::JsonAbi;
 use alloy_primitives::{Address, Bytes};
-use bellwether_syntax::{Ast, ContractKind, LineIndex, Span, tokens::find_word};
+use bellwether_syntax::{Ast, ContractKind, LineIndex, Span, file_semantics::FileSemantics, tokens::find_word};
 pub use bellwether_syntax::{SourceId, SourceRange};
 use foundry_compilers::artifacts::{EvmVersion, StorageLayout};
+use parking_lot::Mutex;
 use semver::Version;
 use std::{
     collections::{BTreeMap, BTreeSet},
+    fmt,
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{Arc, OnceLock},
 };
 
-/// Index of a contract in [`Build::contracts`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct ContractId(pub u32);
-
 /// The result of one compilation.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub struct Build {
     /// Hash over compiler versions, settings and sources: two builds with one id behave alike.
     pub id: String,
@@ -46,9 +46,56 @@ pub struct Build {
     /// The names of the tests that have no bytecode yet and are deferred to the next build: see
     /// [`Compiler::build_before_tests`](super::Compiler::build_before_tests).
     pub later: BTreeSet<String>,
+    pub(super) tools: Arc<ToolSettings>,
+    pub(super) annotations: Arc<Annotations>,
+    /// One for each source.
+    pub(super) file_semantics: Vec<Arc<FileSemantics>>,
+    pub(super) on_demand: Option<Box<dyn MoreContracts>>,
+    pub(super) slow_compilers: Vec<String>,
+    /// The last mode that any file needed after "stack too deep"; `Configured` if none did.
+    pub(super) fallback: CodeGeneration,
+    /// The artifacts that cheatcodes asked for, by the contract that was being run.
+    pub(super) used_artifacts: Mutex<BTreeMap<ContractId, BTreeSet<String>>>,
+    pub(super) setup_facts: Mutex<BTreeSet<(ContractId, SetupFact)>>,
+    pub(super) provisional: OnceLock<BTreeSet<SourceId>>,
+    pub(super) derived: Derived,
+}
+
+/// Compiles the contracts that a build has no code for.
+pub(super) trait MoreContracts: Send + Sync {
+    /// See [`Build::compile_on_demand`].
+    fn contracts(
+        &self,
+        build: &Build,
+        is_wanted: &dyn Fn(&str, &str) -> bool,
+    ) -> Result<Vec<(&str, &Arc<Contract>)>, String>;
+}
+
+/// Something that is known about the setup of a test contract.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum SetupFact {
+    /// It fails in a cheatcode, as for a missing endpoint. That does not depend on the build.
+    CheatcodeError,
+    /// It may work under forge, but needs a cheatcode or the state of a fork that is not available here.
+    Unsupported,
+    /// It has worked before, so that a revert in it is a fault of the code. Record this before the world is planned.
+    HasWorked,
+}
+
+/// Leaves out the settings, which hold the environment.
+impl fmt::Debug for Build {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Build").field("id", &self.id).field("root", &self.root).finish_non_exhaustive()
+    }
 }
 
 impl Build {
+    /// A build of code that no compiler has made.
+    pub fn of(sources: Vec<Arc<Source>>, contracts: Vec<Arc<Contract>>) -> Self {
+        Self { sources, contracts, ..Self::default() }
+    }
+
     /// The source with this id.
     #[inline]
     pub fn source(&self, id: SourceId) -> &Arc<Source> {

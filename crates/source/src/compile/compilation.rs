@@ -2,17 +2,9 @@
 //! results so far.
 
 use super::{
-    batch::Output,
-    closures::FileId,
-    graph::Graph,
-    inlining::Inlining,
-    left_out::Reasons,
-    message::Message,
-    pragma::Pragma,
-    solc::Solc,
-    standard_json::{CodeGeneration, code_settings},
-    toolchain::NoCompiler,
-    versions,
+    batch::Output, closures::FileId, code_generation::CodeGeneration, graph::Graph, inlining::Inlining,
+    left_out::Reasons, message::Message, pragma::Pragma, solc::Solc, standard_json::code_settings,
+    toolchain::NoCompiler, versions,
 };
 use crate::project::{FileRole, InlineConfig, Layout, ProfileId, Project, SolcChoice, release_of};
 use semver::{Version, VersionReq};

@@ -7,17 +7,17 @@ use super::{
     build::{Build, Diagnostic},
     cache::{self, Cache, PACKAGES, cache_folder, project_folder},
     closures::FileId,
+    code_generation::CodeGeneration,
     compilation::{Compilation, Incremental, PendingFile, Unavailable, Uncached, and_others, units},
-    details::OnDemand,
     graph::Graph,
     imports::source_name,
     known_files::KnownFiles,
     left_out::Reasons,
     message::Message,
+    on_demand::OnDemand,
     progress::{Listener, StageReporter},
     side_by_side::{most_compilers, run_all},
     solc::{Solc, Timeouts},
-    standard_json::CodeGeneration,
     toolchain::{CompilerLookup, ProjectToolchain, Toolchain},
     wrapped_files::Wrapped,
     wrappers::{is_wrapper, wrapped_file},
@@ -134,7 +134,7 @@ impl Compiler {
     #[doc(hidden)]
     #[must_use]
     pub fn falling_back_like(self, build: &Build) -> Self {
-        Self { last_resort: build.fallback(), ..self }
+        Self { last_resort: build.fallback, ..self }
     }
 
     /// Makes "stack too deep" an error, as it is in the project's own build.
@@ -293,8 +293,15 @@ impl Compiler {
         };
         let (build, annotations) = self.assembler.assemble(project, graph, parts);
         let tools = project.with_forks(project.tool_settings(self.trusted), self.trusted, &self.cache_folder);
-        let on_demand = self.on_demand(project, graph);
-        build.with(tools, annotations, semantics, on_demand, self.toolchain.slow_compilers(), fallback)
+        Build {
+            tools: tools.into(),
+            annotations: annotations.into(),
+            file_semantics: semantics,
+            on_demand: Some(Box::new(self.on_demand(project, graph))),
+            slow_compilers: self.toolchain.slow_compilers(),
+            fallback,
+            ..build
+        }
     }
 
     /// Compiles on demand with a compiler of its own, so that a build keeps no process alive.

@@ -7,16 +7,19 @@ mod artifacts;
 mod assemble;
 mod batch;
 mod build;
+mod build_facts;
 mod build_inputs;
 mod cache;
 mod cache_files;
 mod cache_merge;
 mod closures;
+mod code_generation;
 mod compilation;
 mod compiled;
 mod compiler;
+mod contract_id;
 mod deep_json;
-mod details;
+mod derived;
 mod evict;
 mod fallback;
 mod fetch;
@@ -38,6 +41,7 @@ mod metadata;
 mod names;
 mod native;
 mod needed;
+mod on_demand;
 mod optional;
 mod output_store;
 mod pragma;
@@ -45,6 +49,7 @@ mod process;
 mod production;
 mod progress;
 mod published;
+mod read_annotations;
 mod releases;
 mod search_path;
 mod semantics;
@@ -73,6 +78,7 @@ pub use bellwether_syntax::{
     value_bytes,
 };
 pub use bellwether_syntax::{Indirect, TRANSFERRED_TOKEN, used_indirectly};
+pub use build::SetupFact;
 pub use build::{
     Build, Bytecode, Contract, ContractId, Diagnostic, Jump, LeftOut, Link, Severity, Source, SourceElement, SourceId,
     SourceRange,
@@ -81,7 +87,6 @@ pub use build_inputs::BuildInputs;
 pub use cache::{cache_folder, default_cache, folder_of_spelling, hash, project_folder, tagged};
 pub use cache_files::{sweep, write_atomically};
 pub use compiler::Compiler;
-pub use details::SetupFact;
 pub use evict::{StoredFile, folders, surplus};
 pub use fallback::SlowCompiler;
 pub use incremental::{CompilerEvent, IncrementalCompiler};

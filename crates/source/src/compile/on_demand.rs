@@ -2,13 +2,11 @@
 //! scripts and excluded files. The caller waits for solc. The contracts do not join the build, so their code has no
 //! coverage.
 
-use crate::{
-    compile::{
-        build::{Build, Contract, Severity},
-        graph::Graph,
-    },
-    project::Project,
+use super::{
+    build::{Build, Contract, MoreContracts, Severity},
+    graph::Graph,
 };
+use crate::project::Project;
 use std::{
     collections::BTreeMap,
     path::PathBuf,
@@ -19,7 +17,7 @@ type Texts = BTreeMap<PathBuf, Arc<str>>;
 /// Compiles one file, with these texts overriding the files on disk.
 type Compile = Box<dyn Fn(&Project, PathBuf, &Texts) -> Build + Send + Sync>;
 
-pub(in crate::compile) struct OnDemand {
+pub(super) struct OnDemand {
     project: Project,
     trusted: bool,
     /// The texts that the build was made from.
@@ -38,15 +36,36 @@ struct LazyFile {
 }
 
 impl OnDemand {
-    pub(in crate::compile) fn new(project: &Project, trusted: bool, graph: &Graph, compile: Compile) -> Self {
+    pub(super) fn new(project: &Project, trusted: bool, graph: &Graph, compile: Compile) -> Self {
         let mut project = project.clone();
         project.config.exclude = None;
         let texts = graph.files.values().map(|file| (file.path.clone(), file.text.clone())).collect();
         Self { project, trusted, texts, compile, files: OnceLock::new() }
     }
 
-    /// See [`Build::compile_on_demand`].
-    pub(super) fn contracts(
+    fn read(&self) -> Vec<LazyFile> {
+        let roots = [self.project.files_and_tests(), self.project.script_files()].concat();
+        let files = Graph::follow(&self.project, self.trusted, roots, &self.texts).files.into_iter();
+        let files = files.map(|(name, file)| {
+            let contracts = [&file.header.contracts[..], &file.header.libraries].concat();
+            LazyFile { name, path: file.path, contracts, compiled: OnceLock::new() }
+        });
+        files.collect()
+    }
+
+    fn compile(&self, file: &LazyFile) -> Result<Vec<Arc<Contract>>, String> {
+        let build = (self.compile)(&self.project, file.path.clone(), &self.texts);
+        let Some(source) = build.source_at(&file.path).filter(|_| !build.failed.contains(&file.name)) else {
+            let error = build.diagnostics.iter().find(|diagnostic| diagnostic.severity == Severity::Error);
+            let why = error.and_then(|error| error.message.lines().next()).unwrap_or("solc gave no output");
+            return Err(format!("{} does not compile ({why}); fix its errors", file.name));
+        };
+        Ok(build.contracts_in(source).filter(|contract| !contract.creation.code.is_empty()).cloned().collect())
+    }
+}
+
+impl MoreContracts for OnDemand {
+    fn contracts(
         &self,
         build: &Build,
         is_wanted: &dyn Fn(&str, &str) -> bool,
@@ -69,25 +88,5 @@ impl OnDemand {
             );
         }
         Ok(found)
-    }
-
-    fn read(&self) -> Vec<LazyFile> {
-        let roots = [self.project.files_and_tests(), self.project.script_files()].concat();
-        let files = Graph::follow(&self.project, self.trusted, roots, &self.texts).files.into_iter();
-        let files = files.map(|(name, file)| {
-            let contracts = [&file.header.contracts[..], &file.header.libraries].concat();
-            LazyFile { name, path: file.path, contracts, compiled: OnceLock::new() }
-        });
-        files.collect()
-    }
-
-    fn compile(&self, file: &LazyFile) -> Result<Vec<Arc<Contract>>, String> {
-        let build = (self.compile)(&self.project, file.path.clone(), &self.texts);
-        let Some(source) = build.source_at(&file.path).filter(|_| !build.failed.contains(&file.name)) else {
-            let error = build.diagnostics.iter().find(|diagnostic| diagnostic.severity == Severity::Error);
-            let why = error.and_then(|error| error.message.lines().next()).unwrap_or("solc gave no output");
-            return Err(format!("{} does not compile ({why}); fix its errors", file.name));
-        };
-        Ok(build.contracts_in(source).filter(|contract| !contract.creation.code.is_empty()).cloned().collect())
     }
 }

@@ -1,10 +1,6 @@
 //! The standard JSON that compiles one file and its imports. Benchmarks give it to solc to time the compiler alone.
 
-use super::{
-    compilation::units,
-    graph::Graph,
-    standard_json::{CodeGeneration, settings},
-};
+use super::{code_generation::CodeGeneration, compilation::units, graph::Graph, standard_json::settings};
 use crate::project::{Project, release_of};
 use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, path::PathBuf};

@@ -3,6 +3,7 @@
 
 use super::{
     build::{Bytecode, Contract, Jump, Link, SourceElement, SourceId},
+    code_generation::CodeGeneration,
     graph::Graph,
     metadata::{Emitted, Pinned},
 };
@@ -55,19 +56,6 @@ pub(super) fn default_evm_version(solc: &Version) -> EvmVersion {
         (8, ..=30) => EvmVersion::Prague,
         _ => EvmVersion::Osaka,
     }
-}
-
-/// The code generation mode. After "stack too deep", a file is retried with the optimizer, and then via-IR.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum CodeGeneration {
-    /// Without via-IR although the project sets it, for a quick first build.
-    Fast,
-    /// With the project's settings.
-    Configured,
-    /// With the optimizer.
-    Optimized,
-    /// With the optimizer and via-IR.
-    ViaIr,
 }
 
 impl CodeGeneration {

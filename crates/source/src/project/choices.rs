@@ -2,14 +2,13 @@
 
 use super::names::names;
 
-/// The value of `run` that also fuzzes unsaved text.
-pub(super) const ON_TYPE: &str = "onType";
-
 names! {
     /// When the fuzzer runs.
     pub enum Run {
         /// After every save; the default.
         OnSave = "onSave",
+        /// Also for unsaved text.
+        OnType = "onType",
         /// Only when asked to.
         Manual = "manual",
         /// Never.

@@ -4,6 +4,7 @@
 
 use super::{
     choices::{CompilerDiagnostics, Run},
+    fork_settings::ForkSettings,
     level::Level,
     oracle_settings::OracleSetting,
     products::Products,
@@ -56,6 +57,18 @@ pub struct Config {
     pub exchange: Option<String>,
     /// `shareFindings`; unset means that findings are not shared.
     pub share_findings: Option<bool>,
+    /// `diff.enabled`; unset means on.
+    pub diff_enabled: Option<bool>,
+    /// `diff.base`; unset means `HEAD`.
+    pub diff_base: Option<String>,
+    /// `upgrade.from`.
+    pub upgrade_from: Option<String>,
+    /// `mutateWhenIdle`; unset means off.
+    pub mutate_when_idle: Option<bool>,
+    /// `calm`; unset means the client's default.
+    pub calm: Option<bool>,
+    /// `fork.*`.
+    pub fork: ForkSettings,
     /// `world.<contract>`, by the contract's name.
     pub world: BTreeMap<String, WorldConfig>,
 }
@@ -108,6 +121,12 @@ impl Config {
             test_directory: stronger.test_directory.or(self.test_directory),
             exchange: stronger.exchange.or(self.exchange),
             share_findings: stronger.share_findings.or(self.share_findings),
+            diff_enabled: stronger.diff_enabled.or(self.diff_enabled),
+            diff_base: stronger.diff_base.or(self.diff_base),
+            upgrade_from: stronger.upgrade_from.or(self.upgrade_from),
+            mutate_when_idle: stronger.mutate_when_idle.or(self.mutate_when_idle),
+            calm: stronger.calm.or(self.calm),
+            fork: stronger.fork.over(&self.fork),
             world,
         }
     }

@@ -136,6 +136,6 @@ impl Project {
             _ => None,
         };
         // The settings of a trusted workspace hold absolute paths and the process's variables, so `host` stands in for them.
-        format!("{:?} {host:?} {:?} {:?}", self.tool_settings(false), self.fork_config, self.extra.fork)
+        format!("{:?} {host:?} {:?} {:?}", self.tool_settings(false), self.fork_config, self.config.fork)
     }
 }

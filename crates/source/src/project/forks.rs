@@ -3,18 +3,12 @@
 use super::{
     chain::ChainConfig,
     crytic::Tool,
-    fork_settings::ForkSettings,
     model::{Project, ToolSettings},
 };
 use bellwether_fork::fork::{ForkAccess, ForkTarget, Secret, Usage};
 use std::{path::Path, sync::Arc};
 
 impl Project {
-    /// Overrides the fork settings of `bellwether.toml` with those of an editor or the command line.
-    pub fn configure_fork(&mut self, stronger: ForkSettings) {
-        self.extra.fork = stronger.over(&self.extra.fork);
-    }
-
     /// Opens each configured fork and endpoint, which contacts their nodes if the workspace is `trusted`. Returns where each is configured,
     /// with its usage or the reason why it is not available.
     #[doc(hidden)]
@@ -35,7 +29,7 @@ impl Project {
 
     /// Adds the forks to the chains of tests and harnesses.
     pub(crate) fn with_forks(&self, mut tools: ToolSettings, trusted: bool, cache: &Path) -> ToolSettings {
-        let (own, config) = (&self.extra.fork, &self.fork_config);
+        let (own, config) = (&self.config.fork, &self.fork_config);
         let fork = own.target(config.url.as_ref(), config.block);
         let access = (trusted && self.host.is_some()).then(|| {
             Arc::new(ForkAccess {

@@ -60,7 +60,6 @@ mod test_filter;
 #[cfg(test)]
 mod tree;
 mod trust;
-mod user_settings;
 mod warning;
 mod world;
 mod yaml;
@@ -97,7 +96,6 @@ pub use self::{
     settings::{Scope, Setting, SettingKind, Settings},
     solc::SolcChoice,
     test_config::TestConfig,
-    user_settings::{DiffSettings, UserSettings},
     warning::ProjectWarning,
     world::{WorldConfig, Written},
 };
@@ -189,49 +187,12 @@ impl Project {
         self.apply_overrides(stronger);
     }
 
-    /// [`Project::configure`] for all settings.
-    #[doc(hidden)]
-    pub fn configure_all(&mut self, stronger: UserSettings) {
-        self.extra = stronger.extra.over(&self.extra);
-        self.configure(stronger.config);
-    }
-
     /// The remappings that this project's configuration would give at `root`. Paths outside of `scratch`, a folder around
     /// this project, were written as absolute ones and stay.
     #[doc(hidden)]
     pub fn remappings_at(&self, root: &Path, scratch: &Path) -> Vec<Remapping> {
         let anchored = Remappings::new(root);
         self.remappings.iter().map(|remapping| anchored.moved(remapping, &self.root, scratch)).collect()
-    }
-
-    /// The `diff.*` settings.
-    #[doc(hidden)]
-    pub fn diff_settings(&self) -> &DiffSettings {
-        &self.extra.diff
-    }
-
-    /// The `upgrade.from` setting.
-    #[doc(hidden)]
-    pub fn upgrade_from(&self) -> Option<&str> {
-        self.extra.upgrade_from.as_deref()
-    }
-
-    /// The `mutateWhenIdle` setting.
-    #[doc(hidden)]
-    pub fn mutates_when_idle(&self) -> bool {
-        self.extra.mutate_when_idle == Some(true)
-    }
-
-    /// The `calm` setting, whose default is the client's.
-    #[doc(hidden)]
-    pub fn calm(&self) -> Option<bool> {
-        self.extra.calm
-    }
-
-    /// Whether `run` is `onType`.
-    #[doc(hidden)]
-    pub fn runs_on_type(&self) -> bool {
-        self.extra.on_type == Some(true)
     }
 
     /// Whether a regression test may be written to a file: it is inside of the workspace or of the folder that the user has named,
@@ -367,9 +328,8 @@ impl Project {
         }
         match document::read(&file) {
             Ok(text) => {
-                let (UserSettings { config, extra }, mut warnings) = UserSettings::read_toml(&text, &file, settings);
+                let (config, mut warnings) = Config::read_toml(&text, &file, settings);
                 self.warnings.append(&mut warnings);
-                self.extra = extra;
                 let config = self.confined(config, &text, file);
                 self.apply_overrides(config);
             }

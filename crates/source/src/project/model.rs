@@ -12,7 +12,6 @@ use super::{
     solc::SolcChoice,
     test_config::TestConfig,
     test_filter::{Pattern, TestFilter},
-    user_settings::ExtraSettings,
     warning::{ProjectWarning, WarningKind},
 };
 use alloy_primitives::Address;
@@ -129,7 +128,6 @@ pub struct Project {
     /// The host access of tests, before environment variables are added. `None` once the project is distrusted.
     pub(super) host: Option<HostAccess>,
     pub(super) fork_config: ForkConfig,
-    pub(super) extra: ExtraSettings,
     pub(super) environment: Environment,
     pub(super) profiles: CompilerProfiles,
     /// Files that are compiled only where they are imported.
@@ -172,7 +170,6 @@ impl Project {
             tools: ToolSettings::default(),
             host: Some(HostAccess { root: root.to_owned(), out: root.join("out"), ..HostAccess::default() }),
             fork_config: ForkConfig::default(),
-            extra: ExtraSettings::default(),
             environment: Environment::default(),
             profiles: CompilerProfiles::default(),
             skip: Vec::new(),

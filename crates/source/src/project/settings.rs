@@ -3,7 +3,7 @@
 //! oracle levels. The values are in a [`Config`](super::Config).
 
 use super::{
-    choices::{CompilerDiagnostics, ON_TYPE, Run},
+    choices::{CompilerDiagnostics, Run},
     document::{DocumentNode, Value},
     level::Level,
 };
@@ -180,16 +180,13 @@ impl Settings {
     }
 }
 
-/// Obsolete settings that never had an effect. A warning asks the user to remove them.
-pub(super) const WITHOUT_EFFECT: [&str; 1] = ["test.framework"];
-
 /// The switches that our own editor packages turn on when they start the server.
 const ON_IN_EDITORS: [&str; 1] = ["calm"];
 
 /// The settings on how to fuzz.
 #[rustfmt::skip]
 const FUZZING: &[Setting] = &[
-    setting("run", SettingKind::Choice(&[Run::OnSave.name(), ON_TYPE, Run::Manual.name(), Run::Off.name()]), "\"onSave\"", "When to fuzz: after every save, also whenever typing pauses, only when asked, or never."),
+    setting("run", SettingKind::Choice(&[Run::OnSave.name(), Run::OnType.name(), Run::Manual.name(), Run::Off.name()]), "\"onSave\"", "When to fuzz: after every save, also whenever typing pauses, only when asked, or never."),
     setting("workers", SettingKind::Integer { least: 1 }, "null", "Number of fuzzing threads. In an editor, open projects share them and the largest value \
         applies. Default: half of the cores in an editor, all cores on the command line."),
     setting("budget.seconds", SettingKind::Integer { least: 0 }, "0", "How long to fuzz after a save, in seconds. 0: until coverage stops growing."),

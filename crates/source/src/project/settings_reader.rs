@@ -1,52 +1,19 @@
-//! Reads [`UserSettings`] in one pass, and validates them against [`Settings`]. Each older public reader returns a
-//! subset.
+//! Reads a [`Config`] in one pass, and validates it against [`Settings`].
 
 use super::{
-    choices::{CompilerDiagnostics, ON_TYPE, Run},
+    choices::{CompilerDiagnostics, Run},
     config::Config,
     document::{self, DocumentNode, Value},
     exclude,
-    fork_settings::ForkSettings,
     level::Level,
     nearest::suggestion,
     oracle_settings::SETTINGS,
-    settings::{LEVELS, Scope, Setting, SettingKind, Settings, WITHOUT_EFFECT},
+    settings::{LEVELS, Scope, Setting, SettingKind, Settings},
     solc::SolcChoice,
-    user_settings::{DiffSettings, ExtraSettings, UserSettings},
     warning::{MAX_WARNINGS, ProjectWarning, capped},
     world::{CHAIN_ID, CONSTRUCTOR, INSTANCES, WorldConfig, Written},
 };
 use std::path::{Path, PathBuf};
-
-impl UserSettings {
-    /// Reads an editor's settings, as [`Config::read_json`] describes.
-    pub fn from_json(json: &serde_json::Value) -> (Self, Vec<ProjectWarning>) {
-        Self::read_json(json, &SETTINGS)
-    }
-
-    pub(super) fn read_toml(text: &str, file: &Path, settings: &Settings) -> (Self, Vec<ProjectWarning>) {
-        let mut reader = Reader::new(Some(file), settings);
-        match DocumentNode::from_toml(text) {
-            Ok(node) => reader.table(&node, ""),
-            Err((line, message)) => {
-                let message = format!("is not valid TOML: {message}; no setting of this file is in force until it is");
-                reader.warn(Some(line), message);
-            }
-        }
-        (Self { config: reader.config, extra: reader.extra }, capped(reader.warnings))
-    }
-
-    pub(super) fn read_json(json: &serde_json::Value, settings: &Settings) -> (Self, Vec<ProjectWarning>) {
-        let mut reader = Reader::new(None, settings);
-        let node = DocumentNode::from_json(json);
-        match node.value {
-            Value::Table(_) => reader.table(&node, ""),
-            Value::Nothing => {}
-            _ => reader.warn(None, format!("settings must be an object, not {}; they are ignored", node.describe())),
-        }
-        (Self { config: reader.config, extra: reader.extra }, reader.warnings)
-    }
-}
 
 impl Config {
     /// Reads the text of a `bellwether.toml`. `file` only names it in the warnings.
@@ -63,36 +30,28 @@ impl Config {
     ///
     /// Unknown keys and wrong values are warnings with their line, and are left unset; a file that is not TOML is one warning.
     pub fn read_toml(text: &str, file: &Path, settings: &Settings) -> (Self, Vec<ProjectWarning>) {
-        let (read, warnings) = UserSettings::read_toml(text, file, settings);
-        (read.config, warnings)
+        let mut reader = Reader::new(Some(file), settings);
+        match DocumentNode::from_toml(text) {
+            Ok(node) => reader.table(&node, ""),
+            Err((line, message)) => {
+                let message = format!("is not valid TOML: {message}; no setting of this file is in force until it is");
+                reader.warn(Some(line), message);
+            }
+        }
+        (reader.config, capped(reader.warnings))
     }
 
     /// Takes an editor's settings: nested (`{"budget": {"seconds": 5}}`), flat (`{"budget.seconds": 5}`), with or without the
     /// prefix `bellwether`. `null` anywhere means unset. Unknown keys and wrong values are warnings without file and line.
     pub fn read_json(json: &serde_json::Value, settings: &Settings) -> (Self, Vec<ProjectWarning>) {
-        let (read, warnings) = UserSettings::read_json(json, settings);
-        (read.config, warnings)
-    }
-}
-
-impl DiffSettings {
-    /// Reads an editor's settings.
-    pub fn from_json(json: &serde_json::Value) -> Self {
-        UserSettings::from_json(json).0.extra.diff
-    }
-
-    /// Fills the unset settings from a `bellwether.toml`.
-    #[must_use]
-    pub fn over_file(self, file: &Path) -> Self {
-        let text = document::read(file).unwrap_or_default();
-        self.over(&UserSettings::read_toml(&text, file, &SETTINGS).0.extra.diff)
-    }
-}
-
-impl ForkSettings {
-    /// Reads an editor's settings.
-    pub fn from_json(json: &serde_json::Value) -> Self {
-        UserSettings::from_json(json).0.extra.fork
+        let mut reader = Reader::new(None, settings);
+        let node = DocumentNode::from_json(json);
+        match node.value {
+            Value::Table(_) => reader.table(&node, ""),
+            Value::Nothing => {}
+            _ => reader.warn(None, format!("settings must be an object, not {}; they are ignored", node.describe())),
+        }
+        (reader.config, reader.warnings)
     }
 }
 
@@ -101,13 +60,12 @@ struct Reader<'a> {
     file: Option<&'a Path>,
     settings: &'a Settings,
     config: Config,
-    extra: ExtraSettings,
     warnings: Vec<ProjectWarning>,
 }
 
 impl<'a> Reader<'a> {
     fn new(file: Option<&'a Path>, settings: &'a Settings) -> Self {
-        Self { file, settings, config: Config::default(), extra: ExtraSettings::default(), warnings: Vec::new() }
+        Self { file, settings, config: Config::default(), warnings: Vec::new() }
     }
 
     /// Reads a table whose keys are under `prefix`, which is empty or ends in a dot.
@@ -137,9 +95,6 @@ impl<'a> Reader<'a> {
         }
         let message = match key.strip_prefix(LEVELS) {
             Some(oracle) => self.no_oracle(oracle, &format!(" (`{key}`)")),
-            None if WITHOUT_EFFECT.contains(&key) => {
-                format!("unknown setting `{key}`; it never had an effect, so remove it")
-            }
             None => format!("unknown setting `{key}`{}", suggestion(key, self.settings.iter().map(|s| s.key))),
         };
         self.warn(line, message);
@@ -204,10 +159,7 @@ impl<'a> Reader<'a> {
         let path = || text.map(PathBuf::from);
         let number = || node.integer().and_then(|n| u64::try_from(n).ok());
         match key {
-            "run" => {
-                self.extra.on_type = Some(text == Some(ON_TYPE));
-                self.config.run = text.and_then(Run::from_name).or(Some(Run::OnSave));
-            }
+            "run" => self.config.run = text.and_then(Run::from_name),
             "workers" => {
                 self.config.workers = number().map(|n| usize::try_from(n).unwrap_or(usize::MAX));
             }
@@ -219,12 +171,12 @@ impl<'a> Reader<'a> {
             "exclude" => self.config.exclude = Some(self.globs(key, node)),
             "include" => self.config.include = Some(self.globs(key, node)),
             "codeLens" => self.config.code_lens = node.boolean(),
-            "diff.enabled" => self.extra.diff.enabled = node.boolean(),
-            "diff.base" => self.extra.diff.base = text.map(str::to_owned),
-            "upgrade.from" => self.extra.upgrade_from = text.map(str::to_owned),
-            _ if key.starts_with("fork.") => self.extra.fork.set(key, node),
-            "mutateWhenIdle" => self.extra.mutate_when_idle = node.boolean(),
-            "calm" => self.extra.calm = node.boolean(),
+            "diff.enabled" => self.config.diff_enabled = node.boolean(),
+            "diff.base" => self.config.diff_base = text.map(str::to_owned),
+            "upgrade.from" => self.config.upgrade_from = text.map(str::to_owned),
+            _ if key.starts_with("fork.") => self.config.fork.set(key, node),
+            "mutateWhenIdle" => self.config.mutate_when_idle = node.boolean(),
+            "calm" => self.config.calm = node.boolean(),
             "inlayValues" => self.config.inlay_values = node.boolean(),
             "coverage" => self.config.coverage = node.boolean(),
             "compilerDiagnostics" => {

@@ -2,7 +2,7 @@
 //! `workspace/didChangeConfiguration` or `workspace/configuration`. The engine's settings table defines the keys. A
 //! project's `bellwether.toml` is loaded separately, with the project.
 
-use bellwether_source::project::UserSettings;
+use bellwether_source::project::Config;
 use serde_json::Value;
 
 /// This server's section in the client's settings.
@@ -12,7 +12,7 @@ pub(crate) const SECTION: &str = "bellwether";
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct ClientSettings {
     /// The values that the user set.
-    pub(crate) user: UserSettings,
+    pub(crate) user: Config,
     /// Whether the client trusts its workspaces; `None` if it does not say.
     pub(crate) trusted: Option<bool>,
     /// Whether the client shows diagnostics and their related information inside hovers.
@@ -44,7 +44,7 @@ impl ClientSettings {
         let debug_command = take_option("debugCommand") == Some(Value::Bool(true));
         let calm_by_default = take_option("calmByDefault") == Some(Value::Bool(true));
         let live_tests = take_option("liveTests") == Some(Value::Bool(true));
-        let (user, warnings) = UserSettings::from_json(&options);
+        let (user, warnings) = Config::from_json(&options);
         (
             Self {
                 user,
@@ -68,7 +68,7 @@ impl ClientSettings {
         if ours.as_object().is_none_or(|object| object.is_empty() && settings.get(SECTION).is_none()) {
             return None;
         }
-        let (user, warnings) = UserSettings::from_json(ours);
+        let (user, warnings) = Config::from_json(ours);
         self.user = user;
         Some(warnings.into_iter().map(|warning| warning.message).collect())
     }
@@ -77,7 +77,6 @@ impl ClientSettings {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use bellwether_source::project::Config;
     use serde_json::json;
 
     #[test]
@@ -113,7 +112,7 @@ mod tests {
     #[test]
     fn invalid_setting_warns_with_its_key() {
         let (settings, warnings) = ClientSettings::from_options(Some(json!({ "workers": 0, "seeed": 1, "seed": 7 })));
-        assert_eq!(settings.user.config.seed, Some(7));
+        assert_eq!(settings.user.seed, Some(7));
         assert!(warnings[0].contains("`workers`") && warnings[1].contains("`seeed`"), "{warnings:?}");
     }
 
@@ -130,7 +129,7 @@ mod tests {
             (json!({ "bellwether": null }), None),
         ] {
             let mut settings = ClientSettings::from_options(Some(json!({ "workers": 2, "trusted": true }))).0;
-            let actual = settings.update(&pushed).map(|_| settings.user.config.clone());
+            let actual = settings.update(&pushed).map(|_| settings.user.clone());
             assert_eq!(actual, after, "{pushed}");
             assert_eq!(settings.trusted, Some(true), "what was said of trust stays");
         }

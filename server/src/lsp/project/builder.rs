@@ -324,10 +324,10 @@ impl BuildLoop {
         }
         .map_err(BuildFailure::Project)?;
         let held_back = if order.trusted { Vec::new() } else { self.distrust(&mut project) };
-        project.configure_all(order.settings.user.clone());
+        project.configure(order.settings.user.clone());
 
         self.stamps = (!order.settings.watches_files).then(|| Stamps::of(&project));
-        let unsaved = if project.runs_on_type() { order.unsaved.clone() } else { Unsaved::new() };
+        let unsaved = if project.config.run == Some(Run::OnType) { order.unsaved.clone() } else { Unsaved::new() };
 
         let cache = compile::cache_folder(&project);
         let key = CompilerKey { cache, root: project.root.clone(), trusted: order.trusted };

@@ -131,7 +131,7 @@ impl Comparer {
     /// Starts a comparison unless an up-to-date one is running. Returns the baseline build's id; `None` if nothing was
     /// edited.
     fn restart(&mut self, job: &Job) -> Result<Option<String>> {
-        if job.project.diff_settings().enabled == Some(false) {
+        if job.project.config.diff_enabled == Some(false) {
             return Ok(None);
         }
         let Job { project, build, .. } = job;
@@ -173,7 +173,7 @@ impl Comparer {
     /// Chooses the baseline: the revision, or else the first build. Also brings the accepted sources up to date.
     fn choose(&mut self, job: &Job) -> Result<&mut Baseline> {
         let Job { project, build, trusted, accept, .. } = job;
-        let revision = project.diff_settings().base.as_deref().unwrap_or("HEAD");
+        let revision = project.config.diff_base.as_deref().unwrap_or("HEAD");
         let commit = baseline::commit(project, revision, *trusted);
         let key = commit.as_ref().ok().cloned();
         let known = self.baseline.take().filter(|(known, _)| *known == key && (key.is_some() || revision == "HEAD"));

@@ -233,7 +233,7 @@ impl Results {
 
     /// The `calm` setting.
     pub(crate) fn is_calm(&self) -> bool {
-        self.compiled.as_ref().and_then(|compiled| compiled.project.calm()).unwrap_or(self.is_calm_by_default)
+        self.compiled.as_ref().and_then(|compiled| compiled.project.config.calm).unwrap_or(self.is_calm_by_default)
     }
 
     /// The edits of this build.
@@ -403,7 +403,7 @@ impl Results {
         let Some(compiled) = &self.compiled else {
             return BTreeSet::new();
         };
-        let setups = self.not_fuzzed.values().flat_map(|it| it.build.awaited_by_setup(it.contract, &it.why));
+        let setups = self.not_fuzzed.values().flat_map(|it| it.build.awaited_by_setup(it.contract));
         self.findings.values().flat_map(|finding| finding.awaits_via_ir(&compiled.project)).chain(setups).collect()
     }
 

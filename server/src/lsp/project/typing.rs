@@ -23,7 +23,7 @@ impl FuzzedProject {
         if self.unsaved == before {
             return;
         }
-        if compiled.project.runs_on_type() {
+        if compiled.project.config.run == Some(Run::OnType) {
             self.request("typing paused", settings, paused);
         } else if !paused && compiled.project.config.run.is_none_or(|run| run == Run::OnSave) {
             self.builder.draft(self.unsaved.clone());
@@ -36,6 +36,6 @@ impl FuzzedProject {
     }
 
     pub(in crate::lsp) fn runs_on_type(&self) -> bool {
-        self.results.compiled.as_ref().is_some_and(|compiled| compiled.project.runs_on_type())
+        self.results.compiled.as_ref().is_some_and(|compiled| compiled.project.config.run == Some(Run::OnType))
     }
 }

@@ -13,7 +13,7 @@ const ENTRY: &str = "from = \"none\"";
 pub(super) fn nothing_deployed(view: &View, results: &Results, finding: &Finding) -> Option<CodeActionOrCommand> {
     let project = &results.compiled.as_ref()?.project;
     let path = project.root.join(CONFIG_FILE);
-    let applies = finding.witness.base.is_some() && project.upgrade_from().is_none();
+    let applies = finding.witness.base.is_some() && project.config.upgrade_from.is_none();
     if !applies || !view.capabilities.code_action_literals || path.is_symlink() {
         return None;
     }

@@ -89,7 +89,7 @@ fn contract(name: &str, runtime: Vec<u8>) -> Arc<Contract> {
 
 impl Deployed {
     fn new(code: Vec<u8>, labels: BTreeMap<String, u32>) -> Self {
-        let build = Build { contracts: vec![contract("A", code)], ..Build::default() };
+        let build = Build::of(Vec::new(), vec![contract("A", code)]);
         let programs = Arc::new(Programs::of(&build));
         let runtime = programs.id(bellwether_source::compile::ContractId(0), Stage::Runtime);
         let mut executor = Executor::new(programs.clone(), EvmVersion::Osaka);

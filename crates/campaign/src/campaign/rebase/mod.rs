@@ -115,9 +115,9 @@ impl Campaign {
             let before = &session.harness;
             let (file, name) = before.build.qualified_name(before.contract);
             let Some(contract) = build.find_contract(file, name) else { continue };
-            let provisional_before = before.build.awaited_by_setup(before.contract, "");
-            let has_worked = before.world.setup_failure.is_none()
-                && build.awaited_by_setup(contract, "").is_subset(&provisional_before);
+            let provisional_before = before.build.awaited_by_setup(before.contract);
+            let has_worked =
+                before.world.setup_failure.is_none() && build.awaited_by_setup(contract).is_subset(&provisional_before);
             if has_worked || before.world.reports_setup {
                 build.record_setup_fact(contract, SetupFact::HasWorked);
             }

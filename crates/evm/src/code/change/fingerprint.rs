@@ -449,7 +449,7 @@ mod tests {
             evm_version: Default::default(),
             settings: "".into(),
         };
-        let build = Build { contracts: vec![Arc::new(contract)], ..Build::default() };
+        let build = Build::of(Vec::new(), vec![Arc::new(contract)]);
         let programs = Programs::of(&build);
         let program = programs.get(programs.id(ContractId(0), Stage::Runtime));
         let shape = ProgramFingerprint::of(&build, &Functions::of(&build), &programs, program);

@@ -16,7 +16,7 @@ use bellwether_fork::fork::reads::{self, OnMiss};
 use bellwether_search::{
     corpus::{Objective, State, exchange::GoalPart},
     search::{self, KeepState, Reached, Runner, RunnerParts},
-    tuning::SearchParameters,
+    tuning::Tuning,
 };
 use bellwether_world::{
     harness::Action,
@@ -33,15 +33,15 @@ pub(super) struct JustMissed {
 }
 
 impl JustMissed {
-    pub(super) fn new(tuning: &SearchParameters) -> Self {
+    pub(super) fn new(tuning: &Tuning) -> Self {
         Self { share: tuning.first_search_share }
     }
 
-    fn grow(&mut self, tuning: &SearchParameters) {
+    fn grow(&mut self, tuning: &Tuning) {
         self.share = (self.share + tuning.search_share_gain).min(tuning.most_search_share);
     }
 
-    fn shrink(&mut self, tuning: &SearchParameters) {
+    fn shrink(&mut self, tuning: &Tuning) {
         self.share = (self.share - self.share / tuning.search_share_loss).max(tuning.least_search_share);
     }
 }

@@ -17,6 +17,7 @@ use super::{
     batch::Batch,
     build::{Build, SourceId},
     closures::FileId,
+    code_generation::CodeGeneration,
     compilation::{Compilation, Incremental, PendingFile, Uncached, and_others},
     compiler::Compiler,
     gas_reads::linked_gas_readers,
@@ -25,7 +26,6 @@ use super::{
     linked::link_tests,
     names::Names,
     side_by_side::most_compilers,
-    standard_json::CodeGeneration,
 };
 use crate::project::{Project, read_text};
 use background::{Finished, Job, Notify};

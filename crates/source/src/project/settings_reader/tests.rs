@@ -185,8 +185,7 @@ fn every_setting_of_the_table_reaches_the_config() {
             SettingKind::Text | SettingKind::Path => json!("x"),
         };
         let (config, warnings) = json(json!({ setting.key: value }));
-        let extra = UserSettings::from_json(&json!({ setting.key: value })).0.extra;
-        assert_ne!((config, extra), Default::default(), "{} is accepted and then forgotten", setting.key);
+        assert_ne!(config, Config::default(), "{} is accepted and then forgotten", setting.key);
         assert_eq!(warnings, [] as [&str; 0], "{}", setting.key);
     }
 }
@@ -304,7 +303,7 @@ fn mistakes_are_warnings_that_name_key_and_line() {
             "2: there is no oracle `reentrancy` (`oracles.reentrancy`); this version has `assertion`, \
              `checked-arithmetic`",
         ),
-        ("[test]\nframework = 'hardhat'", "2: unknown setting `test.framework`; it never had an effect, so remove it"),
+        ("[test]\nframework = 'hardhat'", "2: unknown setting `test.framework`"),
         (
             "[server]\npath = '/x'",
             "2: `server.path` is read from the editor's settings only: set it there; it is ignored",

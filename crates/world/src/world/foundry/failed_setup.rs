@@ -32,7 +32,7 @@ pub(super) fn plan(
         if is_of_cheatcode {
             build.record_setup_fact(main, SetupFact::CheatcodeError);
         }
-        let is_final = build.awaited_by_setup(main, "").is_empty();
+        let is_final = build.awaited_by_setup(main).is_empty();
         let is_of_code =
             build.has_setup_fact(main, SetupFact::HasWorked) || is_final && is_revert_of_code(&failure, executor);
         if plan.calls.rules().properties.is_empty() || is_of_cheatcode || !is_of_code {
