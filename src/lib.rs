@@ -33,6 +33,11 @@
 pub mod compile;
 pub mod project;
 
+/// The analysed bytecode of a build, which a [`Harness`](harness::Harness) needs.
+pub mod code {
+    pub use bellwether_evm::code::Programs;
+}
+
 /// Failures that were replayed from a fresh deployment.
 pub mod finding {
     pub use bellwether_finding::Finding;
