@@ -466,3 +466,27 @@ fn ether_that_comes_in_without_a_debt_does_not_lose_the_solvency_rule() {
     let base = Base::of(&STAKING.replace("reduce(uint amount) external", "reduce(uint amount) external payable"));
     assert!(base.texts.iter().any(|text| text == "`address(this).balance >= totalStaked`"), "{:#?}", base.texts);
 }
+
+#[test]
+fn an_update_by_zero_is_still_an_update() {
+    let base = Base::of(
+        "pragma solidity ^0.8.20; contract Meter { uint orders; uint fees;
+            function order(uint64 size) external { orders++; fees += uint(size) + 1; } }",
+    );
+    assert_eq!(base.messages(&[("uint(size) + 1", "size")]), [""; 0]);
+    assert_eq!(
+        base.messages(&[("fees += uint(size) + 1;", "")]),
+        ["`order` no longer updates `fees`, as it did at HEAD"]
+    );
+}
+
+#[test]
+fn a_fix_that_restores_solvency_may_break_a_sum() {
+    let base = Base::of(
+        "pragma solidity ^0.8.20; contract Escrow { uint received; mapping(address => uint) refunds;
+            function pay() external payable { received += msg.value; refunds[msg.sender] += msg.value; }
+            function refund() external { uint amount = refunds[msg.sender]; payable(msg.sender).transfer(amount); } }",
+    );
+    assert!(base.texts.iter().any(|text| text == "`sum(refunds) == received`"), "{:#?}", base.texts);
+    assert_eq!(base.messages(&[("payable(msg.sender)", "delete refunds[msg.sender]; payable(msg.sender)")]), [""; 0]);
+}

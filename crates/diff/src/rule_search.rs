@@ -159,9 +159,12 @@ impl RuleSearch {
         let Some((breach, sequence)) = self.breaches.unconfirmed.front() else { return };
         if self.breaches.is_open(*breach)
             && let Some(change) = replayer.confirm(*breach, sequence)
-            && self.diff.wants_breach(&change)
         {
-            self.shrinking = Some((*breach, Shrinker::of(sequence.clone())));
+            if self.diff.wants_breach(&change) {
+                self.shrinking = Some((*breach, Shrinker::of(sequence.clone())));
+            } else {
+                self.breaches.reported.insert(*breach);
+            }
         }
         // An interruption leaves it in the queue.
         self.breaches.unconfirmed.pop_front();

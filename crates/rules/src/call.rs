@@ -47,6 +47,13 @@ impl ObservedCall {
         self.writes[first..].iter().take_while(move |write| write.cell.term == term)
     }
 
+    /// Whether it has stored a number in a slot whose value stayed the same. A slot that changed may have been stored for
+    /// another variable.
+    pub(crate) fn stores_unchanged(&self, term: TermId) -> bool {
+        let mut stores = self.stores.iter().filter(|store| store.cell.term == term);
+        stores.any(|store| self.writes.iter().all(|write| write.cell.slot != store.cell.slot))
+    }
+
     /// Whether the contract has received an asset.
     pub(crate) fn is_paid(&self, terms: &Terms) -> bool {
         let has_risen =

@@ -13,7 +13,7 @@ use crate::{
     reader::Reader,
     rule::{Form, Rule},
     rule_set::RuleSet,
-    terms::{TermId, Terms},
+    terms::{Sort, TermId, Terms},
     trial::{Observer, Step, TURN_GAS, Trial},
     values::Values,
 };
@@ -162,7 +162,20 @@ impl Log {
         let mut orders = self.proposals(|call| Ordered::proposed_by(terms, call));
         orders.retain(|rule| derivations.supports(rule, terms));
         learned.extend(self.survivors(orders, Form::Ordered, |_, _| true));
+
+        let aliases = self.aliases(terms);
+        learned.retain(|learned| learned.rule.terms().iter().all(|term| !aliases.contains(term)));
         learned
+    }
+
+    /// The assets that always had the balance of an earlier one, as the getter of a token has that of its variable.
+    fn aliases(&self, terms: &Terms) -> BTreeSet<TermId> {
+        let assets = Vec::from_iter(terms.iter().filter(|(_, term)| term.sort() == Sort::Asset).map(|(id, _)| id));
+        let is_alias = |asset: TermId| {
+            let mut earlier = assets.iter().take_while(|other| **other != asset);
+            earlier.any(|other| self.calls.iter().all(|call| call.after.get(*other) == call.after.get(asset)))
+        };
+        assets.iter().copied().filter(|asset| is_alias(*asset)).collect()
     }
 
     pub(crate) fn proposed_comparisons(&self, terms: &Terms) -> BTreeSet<Comparison> {

@@ -36,11 +36,13 @@ impl Rule {
         })
     }
 
-    /// Whether it is a comparison that shares a variable with another rule. If that is a comparison too, it has more terms.
+    /// Whether it is a comparison that shares a variable with another rule. If that is a comparison too, this one has fewer
+    /// terms, or it is about solvency and that one is not.
     pub fn is_simpler_than(&self, other: &Self) -> bool {
+        let rank = |comparison: &Comparison| (comparison.operator == Operator::Equal, comparison.right.len());
         self.as_comparison().is_some_and(|own| {
             other.terms().into_iter().any(|term| has_term(own, term))
-                && other.as_comparison().is_none_or(|other| own.right.len() < other.right.len())
+                && other.as_comparison().is_none_or(|other| rank(own) < rank(other))
         })
     }
 

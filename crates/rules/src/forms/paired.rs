@@ -93,6 +93,10 @@ impl Paired {
         match &self.scope {
             _ if !call.effects.contains(&self.cause) => Verdict::Unaffected,
             Scope::Function(function) if *function != call.function => Verdict::Unaffected,
+            // The update has run, with an amount of zero.
+            Scope::Function(_) if !call.changed.contains(&self.term) && call.stores_unchanged(self.term) => {
+                Verdict::Unaffected
+            }
             Scope::Function(_) => Verdict::of(call.changed.contains(&self.term)),
             Scope::Contract => Verdict::of(self.common_amount(call).is_some()),
         }
