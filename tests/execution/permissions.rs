@@ -68,3 +68,15 @@ fn a_pool_is_paid_ahead_in_both_tokens() {
             function mint() external { k = a.balanceOf(address(this)) * b.balanceOf(address(this)); require(k > 0); } }";
     assert_rehearsed(source, &["mint"]);
 }
+
+#[test]
+fn a_grant_on_the_grantee_itself_is_no_step_of_the_setup() {
+    // `give('clerk', c)` passes the key that is looked up to `c`, as a step that could get another key would.
+    let source = "contract Book { uint count;
+            function add() external { require(C(msg.sender).holder('clerk') == address(this) && count == 7); count++; } }
+        contract C { Book book; address boss = msg.sender; mapping(bytes32 => address) public holder;
+            constructor(Book given) { book = given; }
+            function give(bytes32 role, address to) external { require(msg.sender == boss); holder[role] = to; }
+            function go() external { book.add(); } }";
+    assert_rehearsed(source, &["give"]);
+}

@@ -92,7 +92,8 @@ impl Repairer<'_> {
         ranked.into_iter().map(|(_, edit)| edit).collect()
     }
 
-    /// If the setup gave the grantee the key that it looks up, the steps that give it a key of the last step instead.
+    /// If the setup gave the grantee the key that it looks up, the steps that give it a key of the grant instead. The
+    /// grant is the last step, and no part of the setup.
     fn rekeyed(&self, denial: &Denial, blocked: &Blocked) -> Vec<(usize, Transaction)> {
         let calls = &self.generator.calls;
         let written = self.point.last_step().into_iter().flat_map(|step| &step.writes).flat_map(|place| &place.keys);
@@ -101,7 +102,8 @@ impl Repairer<'_> {
                 && *ty == Type::FixedBytes(32)
                 && blocked.places.iter().any(|place| place.keys.contains(&word))
         };
-        written.flat_map(|key| self.with_argument(*key, is_looked_up)).collect()
+        let grant = self.steps().len() - 1;
+        written.flat_map(|key| self.with_argument(*key, is_looked_up)).filter(|(index, _)| *index < grant).collect()
     }
 
     /// The grantee's address is known before it is deployed.
