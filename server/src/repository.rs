@@ -101,10 +101,23 @@ impl<'a> Repository<'a> {
         self.line(&["rev-parse", "--verify", "--quiet", &format!("{revision}^{{commit}}")])
     }
 
-    /// The merge base of `HEAD` and a revision. Falls back to the revision's commit, as in a shallow clone.
-    pub(crate) fn merge_base(self, revision: &str) -> Result<String> {
+    /// The merge base of a revision and `tip`. Falls back to the revision's commit, as in a shallow clone.
+    pub(crate) fn merge_base(self, revision: &str, tip: &str) -> Result<String> {
         let commit = self.commit(revision)?;
-        Ok(if revision == "HEAD" { commit } else { self.line(&["merge-base", &commit, "HEAD"]).unwrap_or(commit) })
+        Ok(if revision == tip { commit } else { self.line(&["merge-base", &commit, tip]).unwrap_or(commit) })
+    }
+
+    /// The top of the work tree whose index has this folder as a submodule. A linked worktree has none, even if it was added
+    /// by accident.
+    pub(crate) fn superproject(self) -> Option<PathBuf> {
+        if Path::new(&self.git_folder().ok()?).join("commondir").exists() {
+            return None;
+        }
+        let top = top_of(self.folder.parent()?)?;
+        let path = self.folder.strip_prefix(&top).ok()?.to_str()?;
+        let outer = Repository { folder: &top, untrusted: self.untrusted.map(|_| top.as_path()) };
+        let entries = outer.ask(&["ls-files", "--stage", "-z", "--", path]).ok()?;
+        entries.starts_with(b"160000 ").then_some(top)
     }
 
     /// Runs git and returns its one line of output.

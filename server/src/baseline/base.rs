@@ -25,6 +25,8 @@ pub(crate) struct Base {
     /// The revision, as the user named it.
     pub(crate) name: String,
     pub(crate) commit: String,
+    /// The commit that it is the base of, unless that is the work tree's.
+    pub(crate) end: Option<String>,
     pub(crate) differences: Differences,
     pub(crate) has_other_settings: bool,
     /// The project as it is now.
@@ -40,10 +42,11 @@ impl Base {
         current: &Project,
         inputs: &BuildInputs,
         revision: &str,
+        end: Option<&str>,
         open: Opener<'_>,
         trusted: bool,
     ) -> Result<Self> {
-        let commit = super::revision::commit(current, revision, trusted)?;
+        let commit = super::revision::commit_before(current, revision, end, trusted)?;
         let mut differences = Differences::of(current, inputs, &Version::Commit(commit.clone()), trusted)?;
         let manifests = Manifests::read(Repository::of(current, trusted), &commit)?;
         let packages = manifests.changed(inputs.files()).into_keys().chain(patched_packages(&differences, inputs));
@@ -54,6 +57,7 @@ impl Base {
         let mut base = Self {
             name: revision.to_owned(),
             commit,
+            end: end.map(str::to_owned),
             differences,
             has_other_settings: false,
             current: current.clone(),

@@ -1,7 +1,7 @@
 //! [`LayoutBaseline`] compiles a project's upgradeable contracts at the base revision, for storage layout comparison.
 //! Nothing is compiled if they are unchanged.
 
-use super::revision::{Baseline, commit};
+use super::revision::{Baseline, commit_before};
 use crate::repository::Repository;
 use bellwether_campaign::Campaign;
 use bellwether_evm::code::may_be_upgraded;
@@ -27,6 +27,8 @@ type Pending = Arc<OnceLock<Arc<Build>>>;
 pub(crate) struct LayoutBaseline {
     /// The revision; `HEAD` if none is set.
     revision: Option<String>,
+    /// The commit that is compared with it, unless that is the work tree's.
+    pub(crate) end: Option<String>,
     /// Whether `upgrade.from` names it.
     pub(crate) is_deployed: bool,
     /// The commit id and its sources.
@@ -144,7 +146,7 @@ impl LayoutBaseline {
     fn baseline(&mut self, project: &Project, trusted: bool) -> Option<&Baseline> {
         let revision = self.revision.as_deref().unwrap_or("HEAD");
         // A project need not have a commit, but a revision that was asked for must exist.
-        let commit = match commit(project, revision, trusted) {
+        let commit = match commit_before(project, revision, self.end.as_deref(), trusted) {
             Ok(commit) => commit,
             Err(error) => {
                 let error =

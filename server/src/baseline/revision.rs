@@ -38,10 +38,15 @@ pub(crate) struct Baseline {
 
 /// The commit to compare with: the merge base of the revision and the work tree.
 pub(crate) fn commit(project: &Project, revision: &str, trusted: bool) -> Result<String> {
+    commit_before(project, revision, None, trusted)
+}
+
+/// Like [`commit`], for the commit at the `end` of a range, which need not be checked out. `None` stands for the work tree.
+pub(crate) fn commit_before(project: &Project, revision: &str, end: Option<&str>, trusted: bool) -> Result<String> {
     if revision.is_empty() || revision.starts_with('-') {
         bail!("`{revision}` is not a revision; name a branch, a tag or a commit");
     }
-    Repository::of(project, trusted).merge_base(revision).map_err(|error| {
+    Repository::of(project, trusted).merge_base(revision, end.unwrap_or("HEAD")).map_err(|error| {
         anyhow!("cannot read revision `{revision}` ({error:#}); commit the project, or in a shallow clone run `git fetch --unshallow`")
     })
 }

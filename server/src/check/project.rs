@@ -200,7 +200,9 @@ impl ProjectCheck<'_> {
     fn compile_base(&self, campaign: &Campaign, build: &Arc<Build>) -> Result<Option<BaseBuild>> {
         let project = self.subject.project.clone();
         let revision = self.subject.edits.as_ref().map(|edits| edits.base.name.as_str());
-        LayoutBaseline::configured(&project, revision).give_to(campaign, &project, build, self.arguments.search.trust);
+        let mut layouts = LayoutBaseline::configured(&project, revision);
+        layouts.end = self.subject.edits.as_ref().and_then(|edits| edits.base.end.clone());
+        layouts.give_to(campaign, &project, build, self.arguments.search.trust);
         let Some(edits) = &self.subject.edits else { return Ok(None) };
         if project.diff_settings().enabled == Some(false) {
             return Ok(None);

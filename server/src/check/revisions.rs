@@ -26,22 +26,32 @@ impl Revisions {
             output::note("note: there is no git commit to compare with, so everything is checked");
             return Ok(Self { base: None, checked });
         }
-        let commit = baseline::commit(project, &base, arguments.search.trust)?;
-        if let Some(end) = variable("PRE_COMMIT_TO_REF").filter(|end| !end.starts_with('-')) {
-            checked = Some(Version::Commit(repository.commit(&end)?));
-        }
-        if repository.commit("MERGE_HEAD").is_ok() {
+        let end_name = variable("PRE_COMMIT_TO_REF").filter(|end| !end.starts_with('-'));
+        let end = end_name.as_deref().map(|name| repository.commit(name)).transpose()?;
+        let commit = baseline::commit_before(project, &base, end.as_deref(), arguments.search.trust)?;
+        if let Some(end) = &end {
+            checked = Some(Version::Commit(end.clone()));
+        } else if repository.commit("MERGE_HEAD").is_ok() {
             output::note(
                 "note: a merge is in progress, so all that it brings in counts as edited; resolve its conflicts first",
             );
         }
-        if repository.line(&["merge-base", &commit, "HEAD"]).is_err() {
+        if repository.line(&["merge-base", &commit, end.as_deref().unwrap_or("HEAD")]).is_err() {
+            let end = end_name.as_deref().unwrap_or("HEAD");
             output::note(&format!(
-                "note: this clone has no common ancestor of {base} and HEAD, so what {base} has gained since counts as \
+                "note: this clone has no common ancestor of {base} and {end}, so what {base} has gained since counts as \
                  edited too; in a shallow clone, run `git fetch --unshallow`"
             ));
         }
         Ok(Self { base: Some(base), checked })
+    }
+
+    /// The commit at the end of a range.
+    pub(super) fn end(&self) -> Option<&str> {
+        match &self.checked {
+            Some(Version::Commit(end)) => Some(end),
+            Some(Version::Index) | None => None,
+        }
     }
 }
 

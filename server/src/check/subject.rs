@@ -114,7 +114,7 @@ impl Subject {
             }
         }
         if let Some(revision) = &revisions.base {
-            let base = Base::read(&subject.project, &subject.inputs, revision, &open, trusted)?;
+            let base = Base::read(&subject.project, &subject.inputs, revision, revisions.end(), &open, trusted)?;
             subject.edits = Some(Edits::since(base, &subject.project, &subject.inputs, &subject.files));
         }
         Ok(subject)

@@ -99,7 +99,7 @@ pub(super) fn old_findings(
         arguments.configure(&mut project)?;
         Ok(project)
     };
-    let base = Base::read(project, &BuildInputs::of(project, trusted), revision, &open, trusted)?;
+    let base = Base::read(project, &BuildInputs::of(project, trusted), revision, None, &open, trusted)?;
     Ok(OldFindings::on(base.into(), project, toolchain, trusted))
 }
 

@@ -108,3 +108,24 @@ fn an_error_of_git_is_an_error() {
         assert_says(check(&repository, ""), 2, &["git fsck"]);
     }
 }
+
+#[test]
+fn a_range_is_measured_from_the_merge_base_of_its_ends() {
+    let repository = Repository::of(&[("src/Gauge.sol", &GAUGE.replace(GUARD, ""))]);
+    let commit_on = |branch: &str, file: &str, text: &str| {
+        repository.git(&format!("checkout --quiet -b {branch}"));
+        repository.write(file, text);
+        repository.commit("");
+    };
+    commit_on("fixed", "src/Gauge.sol", GAUGE);
+    commit_on("broken", "src/Gauge.sol", &GAUGE.replace(GUARD, ""));
+    commit_on("documented", "README.md", "A gauge.");
+    let push = |checked_out: &str, from: &str, to: &str| {
+        repository.git(&format!("checkout --quiet {checked_out}"));
+        let variables = [("PRE_COMMIT", "1"), ("PRE_COMMIT_FROM_REF", from), ("PRE_COMMIT_TO_REF", to)];
+        let output = command(&repository.0.root(), "--staged").envs(variables).output().unwrap();
+        (output.status.code().unwrap(), String::from_utf8(output.stdout).unwrap())
+    };
+    assert_says(push("main", "fixed", "broken"), 1, &["raise("]);
+    assert_says(push("fixed", "broken", "documented"), 0, &["no Solidity file or setting differs"]);
+}

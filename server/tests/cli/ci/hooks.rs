@@ -62,6 +62,11 @@ fn pre_commit_in_a_commit_and_in_ci() {
     git(folder, &["add", ".pre-commit-config.yaml"]);
     run(folder, &with_path("pre-commit install"), None);
     assert_guards_commits(folder);
+    for (stage, runs) in [("pre-push", true), ("post-commit", false)] {
+        let command = with_path(&format!("pre-commit run --hook-stage {stage}"));
+        let output = shell(folder, &format!("PRE_COMMIT_HOME=\"$PWD/.git/pre-commit\" {command}"));
+        assert_eq!(String::from_utf8_lossy(&output.stdout).contains("bellwether..."), runs, "{output:?}");
+    }
 
     run(folder, &with_path(block_with("--from-ref")), None);
     fs::write(folder.join("src/Counter.sol"), SOUND.replace("n < type(uint256).max", BUG)).unwrap();
