@@ -26,6 +26,7 @@ mod clients;
 mod compilers;
 mod configuration;
 mod coverage;
+mod data_files;
 mod edits;
 mod findings;
 mod generated_tests;

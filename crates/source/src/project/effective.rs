@@ -2,6 +2,7 @@
 
 use super::{
     chain::HostAccess,
+    host_reads::HostReads,
     model::{Layout, Project, ToolSettings},
     profiles::{CodeOptions, ProfileId, Restriction},
     solc::{SolcChoice, release_of},
@@ -129,11 +130,18 @@ impl Project {
             Some(host) if trusted => {
                 let permissions: Vec<_> =
                     host.permissions.iter().map(|(path, may_read)| (self.relative(path), may_read)).collect();
-                Some((permissions, &self.environment.dotenv))
+                Some((permissions, &self.environment.dotenv, host.reads.revision))
             }
             _ => None,
         };
         // The settings of a trusted workspace hold absolute paths and the process's variables, so `host` stands in for them.
         format!("{:?} {host:?} {:?} {:?}", self.tool_settings(false), self.fork_config, self.extra.fork)
+    }
+}
+
+/// Makes the tests of a project's builds record their reads in this list.
+pub fn record_reads_in(project: &mut Project, reads: &HostReads) {
+    if let Some(host) = &mut project.host {
+        host.reads = reads.clone();
     }
 }

@@ -1,14 +1,11 @@
-//! [`HostReads`] list the files and environment variables that tests have read. A stored result depends on them.
+//! [`HostReads`] list the files and environment variables that tests have read. A stored result depends on them, and so
+//! does a verdict in the editor.
 
 use super::regular_file::read_bytes;
 use alloy_primitives::keccak256;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    path::PathBuf,
-    sync::Arc,
-};
+use std::{collections::BTreeMap, path::PathBuf, sync::Arc, time::SystemTime};
 
 /// The most inputs that are listed, since a fuzz test may make names up. Heuristic.
 const MAX_INPUTS: usize = 10_000;
@@ -20,26 +17,54 @@ pub enum HostInput {
     Variable(String),
 }
 
-/// A list that all its clones share. It is no setting, so all lists are equal.
+/// A list that all its clones share. Lists of the same revision are equal, whatever they hold.
 #[derive(Debug, Clone, Default)]
-pub struct HostReads(Arc<Mutex<BTreeSet<HostInput>>>);
+pub struct HostReads {
+    /// Each input, as it was before its first read.
+    inputs: Arc<Mutex<BTreeMap<HostInput, Stamp>>>,
+    /// How often a path has changed after a test read it. Worlds of different revisions share no results.
+    pub(super) revision: u64,
+}
+
+/// Enough of an input to notice a change without reading it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Stamp {
+    /// A missing path, or a variable.
+    None,
+    File {
+        modified: Option<SystemTime>,
+        bytes: u64,
+    },
+    /// The digest of its paths.
+    Folder(Option<String>),
+}
 
 impl HostReads {
     pub fn record(&self, input: HostInput) {
-        let mut inputs = self.0.lock();
+        let mut inputs = self.inputs.lock();
         if inputs.len() < MAX_INPUTS {
-            inputs.insert(input);
+            inputs.entry(input).or_insert_with_key(HostInput::stamp);
         }
     }
 
     pub fn all(&self) -> Vec<HostInput> {
-        self.0.lock().iter().cloned().collect()
+        self.inputs.lock().keys().cloned().collect()
+    }
+
+    /// Starts the next revision, with an empty list, if a path has changed since it was read. Returns whether one has.
+    pub fn refresh(&mut self) -> bool {
+        let inputs = self.inputs.lock().clone();
+        let has_changed = inputs.iter().any(|(input, stamp)| input.stamp() != *stamp);
+        if has_changed {
+            *self = Self { inputs: Arc::default(), revision: self.revision + 1 };
+        }
+        has_changed
     }
 }
 
 impl PartialEq for HostReads {
-    fn eq(&self, _: &Self) -> bool {
-        true
+    fn eq(&self, other: &Self) -> bool {
+        self.revision == other.revision
     }
 }
 
@@ -61,5 +86,14 @@ impl HostInput {
             Self::Path(file) => read_bytes(file).ok()?,
         };
         Some(keccak256(content).to_string())
+    }
+
+    fn stamp(&self) -> Stamp {
+        let Self::Path(path) = self else { return Stamp::None };
+        match path.metadata() {
+            Ok(metadata) if metadata.is_dir() => Stamp::Folder(self.digest(&BTreeMap::new())),
+            Ok(metadata) => Stamp::File { modified: metadata.modified().ok(), bytes: metadata.len() },
+            Err(_) => Stamp::None,
+        }
     }
 }

@@ -70,7 +70,8 @@ use std::path::{Path, PathBuf};
 pub use foundry_compilers::artifacts::{EvmVersion, remappings::Remapping};
 
 pub use self::chain::{ChainConfig, HostAccess};
-pub use self::host_reads::HostInput;
+pub use self::effective::record_reads_in;
+pub use self::host_reads::{HostInput, HostReads};
 pub use self::oracle_settings::SETTINGS;
 pub use self::solc::release_of;
 use self::{

@@ -20,7 +20,7 @@ use bellwether_fuzzer::{Options, Techniques};
 use bellwether_search::corpus::{exchange::Exchange, store::CorpusStore};
 use bellwether_source::{
     compile::{self, Build, Compiler, CompilerEvent, IncrementalCompiler, Timeouts, Toolchain, Unsaved, programs_in},
-    project::{Config, FileRole, Project, ProjectWarning, Run},
+    project::{Config, FileRole, HostReads, Project, ProjectWarning, Run, record_reads_in},
 };
 use bellwether_world::world::{unknown_contracts, unknown_harness_names, unmatched_prefixes};
 use std::{
@@ -108,6 +108,7 @@ impl Builder {
             project: None,
             stamps: None,
             recordings: RecordingStamps::default(),
+            reads: None,
         };
         let thread =
             std::thread::Builder::new().name(format!("build-{}", id.0)).spawn(move || builds.work(&receiver))?;
@@ -185,6 +186,8 @@ struct BuildLoop {
     /// The timestamps of the project's files, if the client does not watch them.
     stamps: Option<Stamps>,
     recordings: RecordingStamps,
+    /// The files that tests have read. No watcher knows them, so they are polled. `None` until tests may read any.
+    reads: Option<HostReads>,
 }
 
 impl BuildLoop {
@@ -193,18 +196,16 @@ impl BuildLoop {
         let mut interval = POLL_INTERVAL;
         loop {
             self.is_needed.store(false, Ordering::SeqCst);
-            let has_work = self.stamps.is_some() || self.replans_at.is_some();
+            let has_work = self.stamps.is_some() || self.reads.is_some() || self.replans_at.is_some();
             let first = match orders.recv_timeout(if has_work { interval } else { Duration::MAX }) {
                 Ok(order) => order,
                 Err(RecvTimeoutError::Disconnected) => return None,
                 Err(RecvTimeoutError::Timeout) => {
                     let started = Instant::now();
-                    if self
-                        .stamps
-                        .as_mut()
-                        .zip(self.project.as_deref())
-                        .is_some_and(|(it, project)| it.refresh(project))
-                    {
+                    let inputs = self.stamps.as_mut().zip(self.project.as_deref());
+                    let has_other_inputs = inputs.is_some_and(|(stamps, project)| stamps.refresh(project));
+                    let has_other_data = self.reads.as_mut().is_some_and(HostReads::refresh);
+                    if has_other_inputs || has_other_data {
                         self.events.emit(ProjectEvent::FilesChanged);
                     }
                     interval = POLL_INTERVAL.max(started.elapsed() * POLL_RATIO);
@@ -325,6 +326,11 @@ impl BuildLoop {
         .map_err(BuildFailure::Project)?;
         let held_back = if order.trusted { Vec::new() } else { self.distrust(&mut project) };
         project.configure_all(order.settings.user.clone());
+        if order.trusted {
+            let reads = self.reads.get_or_insert_default();
+            reads.refresh();
+            record_reads_in(&mut project, reads);
+        }
 
         self.stamps = (!order.settings.watches_files).then(|| Stamps::of(&project));
         let unsaved = if project.runs_on_type() { order.unsaved.clone() } else { Unsaved::new() };

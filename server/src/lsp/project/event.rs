@@ -31,7 +31,7 @@ pub(crate) enum ProjectEvent {
     ReplayedOnBaseline { generation: u64, replays: Vec<BaselineReplay> },
     /// A request for mutation testing has ended.
     Mutated(Box<Mutated>),
-    /// Files have changed on disk, and the client does not watch them.
+    /// Files have changed on disk that the client does not watch.
     FilesChanged,
     /// The builder is idle again.
     BuilderIdle,

@@ -14,7 +14,7 @@ use std::{collections::BTreeMap, path::Path, sync::Arc, time::UNIX_EPOCH};
 pub(super) const FAMILY: CheatFamily = CheatFamily {
     title: "Reading files",
     about: "These need a trusted workspace (`--trust`) and read access in `fs_permissions`. Links cannot lead out of a \
-            permitted folder. A file may have up to 16 MiB. Editing it does not rerun the tests that read it.",
+            permitted folder. A file may have up to 16 MiB. In the editor, a change to it runs the tests again.",
     cheatcodes: &[
         supported(
             "readFile(string)",
