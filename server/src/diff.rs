@@ -192,7 +192,7 @@ fn compare(
             Ok(Event::Worldless { contract, why, .. }) => {
                 problems.push(format!("{}: {why}", build.contract(contract).name));
             }
-            Ok(Event::Panicked { report, .. }) => bail!("internal error, please report it: {report}"),
+            Ok(Event::Panicked { contract, report, .. }) => output::panic(&contract, &report),
             _ => {}
         }
         if deadline.has_passed() || arguments.fail_fast && !campaign.diff_report().changes.is_empty() {
@@ -201,6 +201,12 @@ fn compare(
     }
     campaign.wind_up(Deadline::WIND_UP);
     let mut report = campaign.diff_report();
+    for panicked in campaign.panicked() {
+        let problem = format!("{}: {}", panicked.name(), panicked.error);
+        if !problems.contains(&problem) {
+            problems.push(problem);
+        }
+    }
     problems.into_iter().for_each(|why| report.skip(Skip::new("contract", why, "")));
     Ok(report)
 }

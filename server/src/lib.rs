@@ -32,6 +32,8 @@ mod write_test;
 
 pub use lsp::wire::{Frame, Frames};
 
+use anyhow::{Result, anyhow};
+use bellwether_fork::panics::{InternalError, contain};
 use clap::{CommandFactory, Parser, Subcommand};
 use std::process::ExitCode;
 
@@ -83,7 +85,17 @@ pub fn run() -> ExitCode {
     if matches!(command, Command::Check(_) | Command::Fuzz(_) | Command::Test(_)) {
         log_if_asked();
     }
-    let result = match command {
+    // The work on a contract contains its own panics. This one belongs to none.
+    let result = contain(|| run_command(command))
+        .unwrap_or_else(|panic| Err(anyhow!("internal error: {panic}; {}", InternalError::REMEDY)));
+    result.unwrap_or_else(|error| {
+        output::error(&error);
+        ExitCode::from(2)
+    })
+}
+
+fn run_command(command: Command) -> Result<ExitCode> {
+    match command {
         Command::Lsp(arguments) => lsp::run(&arguments),
         Command::Dap(arguments) => dap::run(&arguments),
         Command::Check(arguments) => check::run(&arguments),
@@ -99,11 +111,7 @@ pub fn run() -> ExitCode {
         Command::Test(arguments) => write_test::run(&arguments),
         Command::Doctor(arguments) => doctor::run(&arguments),
         Command::Completions(arguments) => completions::run(&arguments, Cli::command()),
-    };
-    result.unwrap_or_else(|error| {
-        output::error(&error);
-        ExitCode::from(2)
-    })
+    }
 }
 
 /// Logs to standard error by the filter in `BELLWETHER_LOG`, with which contributors trace a search.

@@ -10,6 +10,7 @@ use crate::{
     user_file,
 };
 use anyhow::{Context, Result, bail};
+use bellwether_fork::panics::Activity;
 use bellwether_fuzzer::Lines;
 use bellwether_mutate::{
     self as mutate, Mutant, MutateError, Mutation, Options, Outcome, Results, Stage, WrittenTests,
@@ -163,8 +164,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     // The tests for what has been found are written even if the time is up.
     let flag = interrupted.clone();
     request.stop = Arc::new(move || flag.load(Ordering::SeqCst));
-    let tests = arguments.write_tests.then(|| mutate::write_tests(&request, &results.mutants, &user_file::read));
+    let write_tests = || mutate::write_tests(&request, &results.mutants, &user_file::read);
+    let tests = arguments.write_tests.then(|| Activity::WritingTest.run(&name, write_tests));
     output::rewrite("");
+    let tests =
+        tests.and_then(|it| it.map_err(|error| output::note(&format!("warning: no test is written: {error}"))).ok());
     let tests = tests.filter(|_| !setup.is_interrupted());
     tests.iter().try_for_each(|tests| save(tests, project))?;
 

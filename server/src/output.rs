@@ -68,6 +68,11 @@ fn fitted(text: &str, width: usize) -> String {
     }
 }
 
+/// Prints the report of a panic that was contained.
+pub(crate) fn panic(contract: &str, report: &str) {
+    note(&format!("internal error: {contract}: {report}"));
+}
+
 /// Prints an error with its causes.
 pub(crate) fn error(error: &anyhow::Error) {
     note(&format!("error: {error:#}"));

@@ -4,7 +4,7 @@ use crate::{baseline::LayoutBaseline, fork_arguments::ForkArguments, output, rep
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether_evm::code::Programs;
 use bellwether_finding::{Base, Finding, FindingError, LayoutChecks, NOT_REPLAYED, Saved, describe, trace};
-use bellwether_fork::fork::with_missing_state;
+use bellwether_fork::{fork::with_missing_state, panics::Activity};
 use bellwether_fuzzer::verdict::{Checked, Skip};
 use bellwether_oracle::oracle::{self, OracleSet};
 use bellwether_source::{
@@ -132,6 +132,12 @@ impl Replayed {
     }
 
     fn on(project: Project, build: Arc<Build>, saved: Saved, file: &Path, trusted: bool) -> Result<Self> {
+        let contract = saved.contract.clone();
+        let replayed = Activity::Replaying.run(&contract, || Self::replay(project, build, saved, file, trusted));
+        replayed.with_context(|| format!("{} was not replayed, so {contract} is not checked", file.display()))?
+    }
+
+    fn replay(project: Project, build: Arc<Build>, saved: Saved, file: &Path, trusted: bool) -> Result<Self> {
         if let Some(file) = saved.files().find(|file| build.failed.contains(*file)) {
             let why = build.diagnostics.first().map_or("", |diagnostic| diagnostic.message.as_str());
             bail!("{file} does not compile: {why}; fix it and replay again");

@@ -10,6 +10,7 @@ use crate::{
 };
 use anyhow::{Result, bail};
 use bellwether_campaign::Campaign;
+use bellwether_fork::panics::Activity;
 use bellwether_fuzzer::{Event, Options};
 use bellwether_oracle::oracle::{self, UserCheck};
 use bellwether_rules::Suggestions;
@@ -113,15 +114,21 @@ fn find(arguments: &Arguments, setup: &RunSetup, seed: u64) -> Result<Suggestion
     }
     let campaign = explore(arguments, (&build, &project.config), &contracts, seed, interrupted)?;
     let (survey, mut found) = (campaign.survey(), Suggestions::default());
+    let panicked = campaign.panicked();
     for id in contracts {
-        match survey.contracts.iter().find(|contract| contract.harness.contract == id) {
-            Some(contract) => {
+        let name = &build.contract(id).name;
+        let surveyed = survey.contracts.iter().find(|contract| contract.harness.contract == id);
+        let added = match (panicked.iter().find(|it| it.contract == id), surveyed) {
+            (Some(panicked), _) => Err(panicked.error.clone()),
+            (None, Some(contract)) => Activity::LearningRules.run(name, || {
                 found.add(&contract.harness, &contract.explored(), seed, &|| interrupted.load(Ordering::SeqCst));
+            }),
+            (None, None) => {
+                found.notes.push(format!("{name}: not fuzzed; run `bellwether fuzz` for the reason"));
+                continue;
             }
-            None => found
-                .notes
-                .push(format!("{}: not fuzzed; run `bellwether fuzz` for the reason", build.contract(id).name)),
-        }
+        };
+        found.notes.extend(added.err().map(|error| format!("{name}: not checked: {error}")));
     }
     found.notes.extend(
         build.failed.iter().map(|file| format!("{file} does not compile; run `bellwether fuzz` for the error")),
@@ -160,7 +167,7 @@ fn explore(
     while !deadline.has_passed() && !deadline.is_final() {
         match events.recv_timeout(Deadline::TICK) {
             Ok(Event::Quiet { .. }) => break,
-            Ok(Event::Panicked { report, .. }) => bail!("internal error, please report it: {report}"),
+            Ok(Event::Panicked { contract, report, .. }) => output::panic(&contract, &report),
             _ => {}
         }
     }

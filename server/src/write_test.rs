@@ -9,6 +9,7 @@ use crate::{
 };
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether_finding::{FileChange, Finding, RegressionError, TestFiles, Verified, host_path, regression_path};
+use bellwether_fork::panics::Activity;
 use bellwether_search::corpus::store::{FORM, Kind};
 use bellwether_source::{
     compile::{Compiler, cache_folder},
@@ -142,6 +143,11 @@ pub(crate) struct TestWriter {
 impl TestWriter {
     /// Adds a finding's regression test to `out` or, by default, to a file in the project's test folder.
     pub(crate) fn write(&self, finding: &Finding, project: &Project, out: Option<&Path>) -> Result<()> {
+        let written = Activity::WritingTest.run(&finding.contract, || self.draft_and_save(finding, project, out));
+        written.with_context(|| format!("finding {} of {}", finding.id, finding.contract))?
+    }
+
+    fn draft_and_save(&self, finding: &Finding, project: &Project, out: Option<&Path>) -> Result<()> {
         let host = host_path(finding, project);
         let path = match out {
             Some(path) => std::path::absolute(path)?,

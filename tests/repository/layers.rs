@@ -10,7 +10,7 @@ use std::{collections::BTreeSet, path::Path};
 
 /// The modules of each crate that has several layers, lowest first. A module may import only from itself and from earlier ones.
 const LAYERS: [(&str, &[&str]); 7] = [
-    ("crates/fork", &["budget", "fork"]),
+    ("crates/fork", &["budget", "panics", "fork"]),
     ("crates/source", &["names", "project", "spec", "compile"]),
     ("crates/evm", &["code", "evm"]),
     ("crates/analysis", &["solve", "lookahead"]),

@@ -12,6 +12,7 @@ mod pool;
 
 pub use campaign::Campaign;
 pub use campaign::branch_survey::{BranchSurvey, BranchSurveys, add_branches};
+pub use campaign::panics::PanickedContract;
 pub use campaign::unused_suppressions::IdleIgnore;
 pub use pool::Pool;
 pub use pool::Usage;

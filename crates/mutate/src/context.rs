@@ -1,7 +1,10 @@
 //! A [`Mutation`] is the request for a run. Its [`Context`] gives the stages their compilers and threads.
 
 use super::{mutant::Mutant, outcome::Outcome, schema::Texts};
-use bellwether_fork::budget::{Budget, Stop};
+use bellwether_fork::{
+    budget::{Budget, Stop},
+    panics::{Activity, InternalError},
+};
 use bellwether_fuzzer::Lines;
 use bellwether_source::{
     compile::{Build, Compiler, SourceId, wrapped_file},
@@ -9,7 +12,7 @@ use bellwether_source::{
 };
 use parking_lot::Mutex;
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     path::PathBuf,
     sync::{
         Arc,
@@ -89,6 +92,8 @@ pub(super) struct Context<'a> {
     /// The project with its compiler pinned, so that an invalid mutant is not tried with other releases.
     project: Project,
     idle: Mutex<Vec<Compiler>>,
+    /// The first panic in the work on each contract or file, by its name.
+    pub(super) panics: Mutex<BTreeMap<String, InternalError>>,
 }
 
 impl<'a> Context<'a> {
@@ -102,11 +107,15 @@ impl<'a> Context<'a> {
             version.build = Default::default();
             project.compiler.solc = Some(SolcChoice::Version(version));
         }
-        Self { request, project, idle: Mutex::default() }
+        Self { request, project, idle: Mutex::default(), panics: Mutex::default() }
     }
 
     pub(super) fn is_stopped(&self) -> bool {
         (self.request.stop)()
+    }
+
+    pub(super) fn record_panic(&self, subject: &str, error: InternalError) {
+        self.panics.lock().entry(subject.to_owned()).or_insert(error);
     }
 
     /// Compiles files and their imports, with some texts replaced. `None` if the run was stopped meanwhile, which may have killed solc.
@@ -120,11 +129,12 @@ impl<'a> Context<'a> {
     }
 
     /// Does `work` on each item, in order and on all workers, each of which has its own state. Returns the results by the items'
-    /// indices, without those that a stop cut short.
+    /// indices, without those that a stop cut short. A panic costs one item, and is recorded under the name of its `subject`.
     pub(super) fn each<T: Sync, S: Default, R: Send>(
         &self,
         stage: Stage,
         items: &[T],
+        subject: impl Fn(&T) -> String + Sync,
         work: impl Fn(&mut S, &T) -> R + Sync,
     ) -> Vec<(usize, R)> {
         let Mutation { options, stop, progress, .. } = self.request;
@@ -136,10 +146,18 @@ impl<'a> Context<'a> {
                     Some(next.fetch_add(1, Ordering::Relaxed)).and_then(|at| Some((at, items.get(at)?)))
                     && !stop()
                 {
-                    let result = work(&mut state, item);
-                    let mut results = results.lock();
-                    results.push((at, result));
-                    progress(stage, results.len(), items.len());
+                    let subject = subject(item);
+                    match Activity::Mutating.run(&subject, || work(&mut state, item)) {
+                        Ok(result) => {
+                            let mut results = results.lock();
+                            results.push((at, result));
+                            progress(stage, results.len(), items.len());
+                        }
+                        Err(error) => {
+                            self.record_panic(&subject, error);
+                            state = S::default();
+                        }
+                    }
                 }
             });
         };

@@ -184,6 +184,10 @@ impl TestRun<'_> {
         batches
     }
 
+    fn file_of(&self, index: usize) -> String {
+        self.testing.mutants[index].source.name.clone()
+    }
+
     fn function_of(&self, index: usize) -> (&str, Option<Span>) {
         let mutant = self.testing.mutants[index];
         (&mutant.source.name, mutant.function)
@@ -209,19 +213,24 @@ impl TestRun<'_> {
     /// Runs the samples on one of the batches. Returns its survivors, each with whether a test reaches it.
     pub(super) fn first_round(&mut self, batch: &[usize], record: Record<'_>) -> Vec<(usize, bool)> {
         let order = self.order(|test| 0..test.sampled);
-        let ends = self.testing.cx.each(Stage::Sample, batch, |ports, index| {
-            let selection = self.combined.selections[index];
-            let mut ended = self.test_in_combined(ports, &order, selection);
-            if !is_kill(ended.as_ref()) {
-                let mut reaching = self.recorded.iter().filter(|recorded| recorded.sites.contains(&selection.0));
-                let builds = (&self.combined.build, &self.programs);
-                ended = reaching.find_map(|recorded| recorded.kill(builds, Some(selection))).or(ended);
-            }
-            if let Some(kill @ Outcome::Killed { .. }) = &ended {
-                record(*index, kill.clone());
-            }
-            (*index, ended)
-        });
+        let ends = self.testing.cx.each(
+            Stage::Sample,
+            batch,
+            |index| self.file_of(*index),
+            |ports, index| {
+                let selection = self.combined.selections[index];
+                let mut ended = self.test_in_combined(ports, &order, selection);
+                if !is_kill(ended.as_ref()) {
+                    let mut reaching = self.recorded.iter().filter(|recorded| recorded.sites.contains(&selection.0));
+                    let builds = (&self.combined.build, &self.programs);
+                    ended = reaching.find_map(|recorded| recorded.kill(builds, Some(selection))).or(ended);
+                }
+                if let Some(kill @ Outcome::Killed { .. }) = &ended {
+                    record(*index, kill.clone());
+                }
+                (*index, ended)
+            },
+        );
         let mut survivors = Vec::new();
         for (_, (index, ended)) in ends.into_iter().filter(|(_, (_, ended))| !is_kill(ended.as_ref())) {
             self.open.push(index);
@@ -241,16 +250,27 @@ impl TestRun<'_> {
         }
         if !cx.is_stopped() {
             let order = self.order(|test| test.sampled..test.cases.len());
-            cx.each(Stage::Test, &self.open, |ports, index| {
-                let ended = self.test_in_combined(ports, &order, self.combined.selections[index]);
-                record(*index, ended.unwrap_or_else(|| self.survival(*index)));
-            });
+            cx.each(
+                Stage::Test,
+                &self.open,
+                |index| self.file_of(*index),
+                |ports, index| {
+                    let ended = self.test_in_combined(ports, &order, self.combined.selections[index]);
+                    record(*index, ended.unwrap_or_else(|| self.survival(*index)));
+                },
+            );
             let order = self.order(|test| 0..test.cases.len());
-            cx.each(Stage::Alone, &Vec::from_iter(self.alone.iter().enumerate()), |(): &mut (), (watch, index)| {
-                if let Some(outcome) = self.test_alone(&order, self.testing.mutants[**index], *watch) {
-                    record(**index, outcome);
-                }
-            });
+            let alone = Vec::from_iter(self.alone.iter().enumerate());
+            cx.each(
+                Stage::Alone,
+                &alone,
+                |(_, index)| self.file_of(**index),
+                |(): &mut (), (watch, index)| {
+                    if let Some(outcome) = self.test_alone(&order, self.testing.mutants[**index], *watch) {
+                        record(**index, outcome);
+                    }
+                },
+            );
         }
         for test in &self.tests {
             test.notes.iter().for_each(|note| self.note(test.suite, note.clone()));
@@ -282,7 +302,8 @@ impl TestRun<'_> {
     fn start_suites(&mut self) {
         let Testing { cx, original, is_wanted, .. } = self.testing;
         let (programs, relevant) = (Arc::new(Programs::of(original)), self.testing.relevant_suites());
-        let started = cx.each(Stage::Control, &relevant, |(): &mut (), (id, visible)| {
+        let name = |(id, _): &(ContractId, _)| original.contract(*id).name.clone();
+        let started = cx.each(Stage::Control, &relevant, name, |(): &mut (), (id, visible)| {
             let harness = Harness::with_config((*original).clone(), programs.clone(), *id, &cx.request.project.config);
             let harness = Arc::new(harness.map_err(|error| error.to_string())?);
             let combined = self.testing.port(*id, &self.combined.build, &self.programs).and_then(Result::ok);
@@ -305,7 +326,8 @@ impl TestRun<'_> {
 
     fn start_recordings(&mut self) {
         let Testing { cx, recordings, .. } = self.testing;
-        let started = cx.each(Stage::Control, recordings, |(): &mut (), path| {
+        let file = |path: &PathBuf| cx.request.project.relative(path);
+        let started = cx.each(Stage::Control, recordings, file, |(): &mut (), path| {
             RecordedSuite::start(cx.request.project, path, (&self.combined.build, &self.programs))
         });
         for (at, recorded) in started {
@@ -318,7 +340,8 @@ impl TestRun<'_> {
 
     fn run_controls(&mut self, extent: Extent) {
         let due = Vec::from_iter((0..self.tests.len()).filter(|at| self.tests[*at].state == TestState::Incomplete));
-        let continued = self.testing.cx.each(Stage::Control, &due, |(): &mut (), at| {
+        let suite = |at: &usize| self.suites[self.tests[*at].suite].original.harness.compiled().name.clone();
+        let continued = self.testing.cx.each(Stage::Control, &due, suite, |(): &mut (), at| {
             self.tests[*at].continued(&self.suites[self.tests[*at].suite], &self.watched, extent)
         });
         for (position, test) in continued {

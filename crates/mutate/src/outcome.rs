@@ -137,7 +137,7 @@ pub struct Results {
     pub mutants: Vec<(Mutant, Outcome)>,
     /// The tests, annotations and files that were left out, each with the reason and the remedy.
     pub notes: BTreeSet<String>,
-    /// The files that could not be compiled or parsed, so that the score may be too high.
+    /// The files that could not be compiled or parsed, and the files and contracts with a panic, so that the score may be too high.
     pub unread_files: Vec<String>,
     /// The number of outcomes that an earlier run supplied.
     pub reused: usize,

@@ -15,6 +15,7 @@ use super::{
 };
 use bellwether_campaign::yield_to_others;
 use bellwether_finding::{MUTANT, ignore_comments};
+use bellwether_fork::panics::{Activity, InternalError, contain};
 use bellwether_fuzzer::Lines;
 use bellwether_source::compile::{ContractId, Source, Span};
 use bellwether_syntax::tokens::without_comments;
@@ -66,6 +67,13 @@ pub fn run(request: &Mutation<'_>) -> Result<Results, MutateError> {
     results.notes.extend(progress.advance(&cx, contracts));
     results.notes.extend(javascript_note(request.project));
 
+    let panics = std::mem::take(&mut *cx.panics.lock());
+    for (subject, error) in panics {
+        progress.leave_out_pending(&subject, &error);
+        results.notes.insert(format!("{subject} is not checked: {error}"));
+        results.unread_files.push(subject);
+    }
+
     let mut store = progress.store.lock();
     if results.reused > 0 {
         results.notes.extend(store.notes());
@@ -93,7 +101,7 @@ impl Progress {
         // The combined build has the judged mutants too, so that a run that resumes finds it in the cache.
         let compiled = self.indices(|outcome| !matches!(outcome, Outcome::Invalid(_) | Outcome::Ignored(_)));
         let mutants = &Vec::from_iter(compiled.iter().map(|index| &self.mutants[*index]));
-        let record = |at: usize, outcome| self.record(compiled[at], outcome);
+        let record = |at: usize, outcome| self.record(cx, compiled[at], outcome);
         let outcome_of = |at: usize| self.outcomes.lock()[compiled[at]].clone();
         let (unwritten, recordings) = (&Texts::new(), recording::files(&project.root));
         let testing = Testing { cx, original: build, unwritten, contracts, recordings, is_wanted: &|_| true, mutants };
@@ -156,9 +164,20 @@ impl Progress {
         (0..outcomes.len()).filter(|index| is_wanted(&outcomes[*index])).collect()
     }
 
-    fn record(&self, index: usize, outcome: Outcome) {
-        self.store.lock().put(&self.mutants[index], &outcome);
+    fn record(&self, cx: &Context<'_>, index: usize, outcome: Outcome) {
+        // After a panic, a test or a corpus may be missing.
+        if cx.panics.lock().is_empty() {
+            self.store.lock().put(&self.mutants[index], &outcome);
+        }
         self.outcomes.lock()[index] = outcome;
+    }
+
+    fn leave_out_pending(&self, file: &str, error: &InternalError) {
+        for (mutant, outcome) in self.mutants.iter().zip(self.outcomes.lock().iter_mut()) {
+            if is_pending(outcome) && mutant.source.name == file {
+                *outcome = Outcome::LeftOut(error.to_string());
+            }
+        }
     }
 }
 
@@ -210,13 +229,19 @@ fn choose(Mutation { project, build, options, .. }: &Mutation<'_>) -> Result<Res
         if options.lines.as_ref().is_some_and(|lines| lines.iter().all(|line| line.file != source.path)) {
             continue;
         }
-        let Some(mutants) = mutants_of(project, source) else {
-            results.notes.insert(format!(
-                "{} is left out: the mutator reads only the syntax of Solidity 0.6 and later",
-                source.name
-            ));
-            results.unread_files.push(source.name.clone());
-            continue;
+        let mutants = match contain(|| mutants_of(project, source)) {
+            Ok(mutants) => {
+                mutants.ok_or_else(|| "the mutator reads only the syntax of Solidity 0.6 and later".to_owned())
+            }
+            Err(panic) => Err(InternalError { activity: Activity::Mutating, panic }.to_string()),
+        };
+        let mutants = match mutants {
+            Ok(mutants) => mutants,
+            Err(why) => {
+                results.notes.insert(format!("{} is left out: {why}", source.name));
+                results.unread_files.push(source.name.clone());
+                continue;
+            }
         };
         if options.ids.is_empty() {
             results.notes.extend(unmutated_note(source, &mutants, |span| is_selected(source, span)));

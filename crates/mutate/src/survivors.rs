@@ -125,15 +125,17 @@ impl<'a> Searching<'a> {
                 return;
             }
         };
-        let reach = cx.each(Stage::Explore, &explored, |(): &mut (), explored| reach(explored));
+        let name = |explored: &Explored| explored.harness.compiled().name.clone();
+        let reach = cx.each(Stage::Explore, &explored, name, |(): &mut (), explored| reach(explored));
         if cx.is_stopped() {
             return;
         }
-        self.corpora.extend(explored.into_iter().zip(reach).map(|(explored, (_, reach))| {
-            let generator = generator_of(&explored.harness);
-            Corpus { explored, generator, reach }
+        let mut reach = BTreeMap::from_iter(reach);
+        self.corpora.extend(explored.into_iter().enumerate().filter_map(|(at, explored)| {
+            Some(Corpus { reach: reach.remove(&at)?, generator: generator_of(&explored.harness), explored })
         }));
-        cx.each(Stage::Search, &groups, |(): &mut (), group| {
+        let file = |group: &Group| self.mutants[group.survivors[0].0].source.name.clone();
+        cx.each(Stage::Search, &groups, file, |(): &mut (), group| {
             let mut found = Vec::new();
             for &(index, is_covered) in &group.survivors {
                 let search = match self.search(index, group, &found) {
@@ -289,6 +291,9 @@ fn explore(
     campaign.end();
     campaign.wind_up(10 * TICK);
     let worlds = campaign.survey().contracts.into_iter().flat_map(|contract| contract.explored());
+    for panicked in campaign.panicked() {
+        cx.record_panic(panicked.name(), panicked.error.clone());
+    }
     Ok(worlds.filter(|world| world.harness.kind() == HarnessKind::Contract).collect())
 }
 

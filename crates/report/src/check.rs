@@ -21,6 +21,8 @@ pub struct CheckOutput {
     pub has_edits: bool,
     /// Whether it fails for what was not checked.
     pub is_strict: bool,
+    /// Whether another run of the same check may decide otherwise, as after a time limit, a panic or a crash of solc.
+    pub is_unfinished: bool,
     /// The files that no longer compile.
     broken: Vec<String>,
     /// The diff of each project.
@@ -40,6 +42,7 @@ impl CheckOutput {
             base: None,
             has_edits: false,
             is_strict: false,
+            is_unfinished: false,
             broken: Vec::new(),
             diffs: Vec::new(),
             new_files: Vec::new(),
@@ -114,11 +117,13 @@ impl CheckOutput {
         }
     }
 
-    /// Takes the result of the tests on the final build if that is broken, and else only its time limits.
+    /// Takes the result of the tests on the final build if that is broken, and else only its time limits and panics.
     pub fn confirm_with(&mut self, of_final_build: Self) {
         if of_final_build.has_breakage() {
             *self = of_final_build;
         } else {
+            self.is_unfinished |= of_final_build.is_unfinished;
+            self.report.take_panics_of(&of_final_build.report);
             let gaps = of_final_build.report.skipped.0.into_iter();
             self.report.skipped.0.extend(gaps.filter(|((kind, _), _)| *kind == Unchecked::Run));
         }

@@ -21,6 +21,7 @@ mod junit;
 mod known;
 mod lcov;
 mod mutation;
+mod panics;
 mod path;
 mod problem;
 mod reach;
@@ -44,9 +45,10 @@ pub use problem::{Problem, ProblemKind};
 use bellwether_campaign::Campaign;
 use bellwether_diff::DiffReport;
 use bellwether_finding::{Finding, ignore_mistakes, patterns};
+use bellwether_fork::panics::Activity;
 use bellwether_fuzzer::{
-    Callers, Event, FurthestCall, NeverSucceeded, TestVerdict,
-    verdict::{Skip, SkipKind, Verdict, summary},
+    Callers, ContractSurvey, Event, FurthestCall, NeverSucceeded, TestVerdict,
+    verdict::{Skip, SkipKind, Tests, Verdict, summary},
 };
 use bellwether_mutate::{Results, WrittenTests};
 use bellwether_search::corpus::exchange::Counts;
@@ -124,6 +126,8 @@ pub struct Report {
     rule_hints: Vec<Problem>,
     /// The gaps that do not follow from the contracts and the errors.
     skipped: Gaps,
+    /// The projects in which those include a contract with a panic.
+    panicked_projects: BTreeSet<String>,
     causes: Vec<causes::Cause>,
     /// The traces that the text starts with, each with its title.
     traces: Vec<String>,
@@ -212,6 +216,7 @@ impl Report {
             support_notes: Vec::new(),
             rule_hints: Vec::new(),
             skipped: Gaps::default(),
+            panicked_projects: BTreeSet::new(),
             causes: Vec::new(),
             traces: Vec::new(),
         }
@@ -286,22 +291,14 @@ impl Report {
         let (ignored, findings): (Vec<_>, Vec<_>) =
             campaign.findings().into_iter().partition(|finding| finding.ignored.is_some());
         for survey in campaign.survey().contracts {
-            let (file, name) = survey.harness.build.shown_name(survey.harness.contract);
-            let key = [project, file, name].map(str::to_owned);
-            if survey.is_deployed_subclass() {
-                self.mocks.remove(&key);
+            let harness = survey.harness.clone();
+            let name = harness.build.qualified_name(harness.contract);
+            if let Err(error) = Activity::Reporting.run(name.1, || self.add_survey(project, survey, &tests, &findings))
+            {
+                campaign.report_panic(name, &error);
             }
-            self.verdicts.insert(key.clone(), survey.verdict(0, &tests));
-            let isolation = isolation::note(project, &survey.harness).filter(|note| !self.notes.contains(note));
-            self.notes.extend(isolation);
-            self.annotations.insert(key.clone(), annotations::ReportedAnnotation::all(&survey));
-            self.functions.insert(key.clone(), functions::ReportedFunction::all(&survey, &tests, &findings));
-            self.unchecked_functions.insert(key.clone(), survey.unchecked_functions());
-            let failures = findings.iter().filter(|finding| survey.fails_with(finding));
-            self.failures.insert(key.clone(), failures.map(|finding| finding.id.clone()).collect());
-            self.furthest_calls.insert(key.clone(), survey.furthest_calls);
-            self.never_succeeded.insert(key, survey.never_succeeded);
         }
+        self.add_panics(project, campaign);
         for of_contract in tests.list.chunk_by(|one, next| one.contract == next.contract) {
             let (file, name) = of_contract[0].build.qualified_name(of_contract[0].contract);
             let verdicts = of_contract.iter().map(|test| test.verdict.clone()).collect();
@@ -321,6 +318,24 @@ impl Report {
         self.findings.extend(patterns(&findings).iter().map(|pattern| reported(pattern.finding, &pattern.copies)));
         self.ignored.extend(ignored.iter().map(|finding| reported(finding, &[])));
         self.executions() - before
+    }
+
+    fn add_survey(&mut self, project: &str, survey: ContractSurvey, tests: &Tests, findings: &[Arc<Finding>]) {
+        let (file, name) = survey.harness.build.shown_name(survey.harness.contract);
+        let key = [project, file, name].map(str::to_owned);
+        if survey.is_deployed_subclass() {
+            self.mocks.remove(&key);
+        }
+        self.verdicts.insert(key.clone(), survey.verdict(0, tests));
+        let isolation = isolation::note(project, &survey.harness).filter(|note| !self.notes.contains(note));
+        self.notes.extend(isolation);
+        self.annotations.insert(key.clone(), annotations::ReportedAnnotation::all(&survey));
+        self.functions.insert(key.clone(), functions::ReportedFunction::all(&survey, tests, findings));
+        self.unchecked_functions.insert(key.clone(), survey.unchecked_functions());
+        let failures = findings.iter().filter(|finding| survey.fails_with(finding));
+        self.failures.insert(key.clone(), failures.map(|finding| finding.id.clone()).collect());
+        self.furthest_calls.insert(key.clone(), survey.furthest_calls);
+        self.never_succeeded.insert(key, survey.never_succeeded);
     }
 
     /// Adds the coverage of a project's own files. Any of the selected `contracts` that the campaign did not run, or
@@ -464,7 +479,7 @@ impl Report {
 
     /// Whether Bellwether itself failed somewhere.
     fn has_internal_errors(&self) -> bool {
-        self.errors.iter().any(|problem| problem.kind == ProblemKind::Internal)
+        !self.panicked_projects.is_empty() || self.errors.iter().any(|problem| problem.kind == ProblemKind::Internal)
     }
 
     /// Whether nothing was fuzzed although something should have been.

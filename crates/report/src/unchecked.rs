@@ -76,8 +76,10 @@ impl Report {
         for problem in &self.errors {
             match problem.kind {
                 ProblemKind::Compiling => gaps.add_problem(Unchecked::File, problem),
-                ProblemKind::Internal => gaps.add_problem(Unchecked::Contract, problem),
-                ProblemKind::NotFuzzed | ProblemKind::Ignore | ProblemKind::Note => {}
+                ProblemKind::Internal if !self.panicked_projects.contains(&problem.project) => {
+                    gaps.add_problem(Unchecked::Contract, problem);
+                }
+                ProblemKind::Internal | ProblemKind::NotFuzzed | ProblemKind::Ignore | ProblemKind::Note => {}
             }
         }
         for contract in self.contracts.iter().filter(|it| !self.is_mock(it) && !self.unaffected.contains(&it.key())) {

@@ -4,6 +4,7 @@ use super::{base::Base, revision::first_error};
 use crate::output;
 use bellwether_evm::code::{Programs, predecessor};
 use bellwether_finding::Finding;
+use bellwether_fork::panics::Activity;
 use bellwether_source::{
     compile::{Build, Compiler, ContractId, SourceId, Toolchain},
     project::{Config, FileRole, Project},
@@ -50,7 +51,13 @@ impl OldFindings {
             return true;
         }
         let compiled = self.compile(&finding.harness.build, &files_of(finding));
-        compiled.is_some_and(|(before, programs)| finding.fails_on(&before, &programs, &self.config))
+        let Some((before, programs)) = compiled else { return false };
+        let replayed =
+            Activity::Replaying.run(&finding.contract, || finding.fails_on(&before, &programs, &self.config));
+        replayed.unwrap_or_else(|error| {
+            output::note(&format!("warning: finding {} counts as new: on {}, {error}", finding.id, self.base.name));
+            false
+        })
     }
 
     /// Whether nothing differs that a finding's calls may run or read.

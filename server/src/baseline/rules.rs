@@ -8,6 +8,7 @@ use super::{
 };
 use crate::deadline::Deadline;
 use bellwether_campaign::{Campaign, Pool, Round};
+use bellwether_fork::panics::{Activity, InternalError};
 use bellwether_fuzzer::{ContractSurvey, Options, work::SECOND};
 use bellwether_oracle::oracle;
 use bellwether_rules::{RuleSet, learn};
@@ -18,6 +19,7 @@ use bellwether_source::{
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
+    fmt,
     path::Path,
     sync::Arc,
 };
@@ -35,7 +37,33 @@ const QUIET_AFTER: u64 = 10_000;
 /// The rules are cached by code alone, so they must not depend on a run's seed.
 const SEED: u64 = 1;
 
-const NO_TIME: &str = "the time ran out; allow more `--seconds`";
+/// Why a contract has no rules.
+#[derive(Debug, Clone)]
+pub(crate) enum NotLearned {
+    NoTime,
+    Panic(InternalError),
+    /// The reason and the remedy.
+    Other(String),
+}
+
+impl NotLearned {
+    /// Withholds the verdicts of an edited contract, if a panic is why it has no rules.
+    pub(crate) fn report(&self, campaign: &Campaign, contract: ContractId) {
+        if let Self::Panic(error) = self {
+            campaign.report_panic_on_baseline(contract, error);
+        }
+    }
+}
+
+impl fmt::Display for NotLearned {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NoTime => f.write_str("the time ran out; allow more `--seconds`"),
+            Self::Panic(error) => error.fmt(f),
+            Self::Other(why) => f.write_str(why),
+        }
+    }
+}
 
 pub(crate) struct BaseRules {
     /// The name of the base.
@@ -87,20 +115,34 @@ impl BaseRules {
         missing
     }
 
-    /// Starts to check the rules of all edited contracts, and learns them first if need be. Returns a note on each contract whose
-    /// rules could not be learned.
-    pub(crate) fn check(&self, campaign: &Campaign, resources: &Resources<'_>) -> Vec<String> {
-        let missing = self.check_cached(campaign);
+    /// Takes a batch of the `missing` contracts, learns their rules, and starts to check them. Returns a note on each contract
+    /// whose rules could not be learned.
+    pub(crate) fn check_next(
+        &self,
+        missing: &mut Vec<ContractId>,
+        campaign: &Campaign,
+        resources: &Resources<'_>,
+    ) -> Vec<String> {
         let mut notes = Vec::new();
-        for (contract, learned) in self.learn(&missing, resources) {
+        for (contract, learned) in self.learn_next(missing, resources) {
             match learned {
                 Ok(rules) => campaign.check_rules(&self.before, &self.name, contract, &rules),
                 Err(why) => {
-                    notes.push(format!("no rules of {} were learned: {why}", self.before.contract(contract).name));
+                    why.report(campaign, contract);
+                    notes.push(self.note(contract, &why));
                 }
             }
         }
         notes
+    }
+
+    /// The notes on contracts that had no turn.
+    pub(crate) fn out_of_time(&self, contracts: &[ContractId]) -> Vec<String> {
+        contracts.iter().map(|contract| self.note(*contract, &NotLearned::NoTime)).collect()
+    }
+
+    fn note(&self, contract: ContractId, why: &NotLearned) -> String {
+        format!("no rules of {} were learned: {why}", self.before.contract(contract).name)
     }
 
     /// Moves the contracts of a file to the front, since only the first few are learned at once.
@@ -108,15 +150,14 @@ impl BaseRules {
         contracts.sort_by_key(|id| self.before.source(self.before.shown_at(*id).0).path != file);
     }
 
-    /// Learns and caches the rules of some contracts of the diff's build.
-    pub(crate) fn learn(
+    /// Takes a batch from the front of some contracts of the diff's build, and learns and caches their rules.
+    pub(crate) fn learn_next(
         &self,
-        contracts: &[ContractId],
+        contracts: &mut Vec<ContractId>,
         resources: &Resources<'_>,
-    ) -> BTreeMap<ContractId, Result<RuleSet, String>> {
-        let (now, later) = contracts.split_at(contracts.len().min(MAX_CONTRACTS));
-        let too_many = format!("a run learns those of {MAX_CONTRACTS} contracts; run it again");
-        let mut results = BTreeMap::from_iter(later.iter().map(|contract| (*contract, Err(too_many.clone()))));
+    ) -> BTreeMap<ContractId, Result<RuleSet, NotLearned>> {
+        let now = Vec::from_iter(contracts.drain(..contracts.len().min(MAX_CONTRACTS)));
+        let mut results = BTreeMap::new();
         if now.is_empty() {
             return results;
         }
@@ -127,13 +168,20 @@ impl BaseRules {
         };
         let campaign = self.search(&build, &now.iter().copied().filter_map(in_build).collect(), resources);
         let surveys = campaign.as_ref().map(|campaign| campaign.survey().contracts);
-        for &contract in now {
-            let rules = surveys.as_ref().map_err(|why| String::clone(why)).and_then(|surveys| {
+        let panicked = Vec::from_iter(campaign.iter().flat_map(Campaign::panicked));
+        for contract in now {
+            let rules = surveys.as_ref().map_err(|why| NotLearned::clone(why)).and_then(|surveys| {
+                if let Some(panicked) = panicked.iter().find(|it| Some(it.contract) == in_build(contract)) {
+                    return Err(NotLearned::Panic(panicked.error.clone()));
+                }
                 let survey = surveys.iter().find(|survey| Some(survey.harness.contract) == in_build(contract));
                 let survey = survey.filter(|survey| survey.executions > 0 && survey.given_up.is_none());
-                let survey = survey
-                    .ok_or_else(|| format!("it cannot be fuzzed at {}; add a test that deploys it", self.name))?;
-                learn_from(survey, &self.cache, resources.may_go_on).ok_or_else(|| NO_TIME.to_owned())
+                let survey = survey.ok_or_else(|| {
+                    NotLearned::Other(format!("it cannot be fuzzed at {}; add a test that deploys it", self.name))
+                })?;
+                let learn = || learn_from(survey, &self.cache, resources.may_go_on);
+                let learned = Activity::LearningRules.run(&survey.harness.compiled().name, learn);
+                learned.map_err(NotLearned::Panic)?.ok_or(NotLearned::NoTime)
             });
             results.insert(contract, rules);
         }
@@ -146,9 +194,9 @@ impl BaseRules {
         build: &Arc<Build>,
         contracts: &BTreeSet<ContractId>,
         resources: &Resources<'_>,
-    ) -> Result<Campaign, String> {
+    ) -> Result<Campaign, NotLearned> {
         if contracts.is_empty() {
-            return Err(format!("it does not compile at {}; choose another revision", self.name));
+            return Err(NotLearned::Other(format!("it does not compile at {}; choose another revision", self.name)));
         }
         let names = contracts.iter().map(|id| build.shown_name(*id)).map(|(file, name)| format!("{file}:{name}"));
         let options = Options {
@@ -161,11 +209,11 @@ impl BaseRules {
             ..Options::default()
         };
         let campaign = Campaign::start_in(resources.pool, options, Arc::new(drop))
-            .map_err(|error| format!("cannot start a thread: {error}"))?;
+            .map_err(|error| NotLearned::Other(format!("cannot start a thread: {error}")))?;
         // Nothing runs before the first round.
         campaign.start_round(Round::Diff, 0);
         if !(resources.may_go_on)() {
-            return Err(NO_TIME.to_owned());
+            return Err(NotLearned::NoTime);
         }
         campaign.rebase(build, &self.whole.project.config, 1);
         for _ in 0..MAX_ROUNDS.min(ROUNDS_PER_CONTRACT * contracts.len()) {
@@ -175,7 +223,7 @@ impl BaseRules {
             loop {
                 let has_ended = campaign.ends_round_within(Deadline::TICK);
                 if !(resources.may_go_on)() {
-                    return Err(NO_TIME.to_owned());
+                    return Err(NotLearned::NoTime);
                 }
                 if has_ended {
                     break;

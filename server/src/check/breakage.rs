@@ -5,6 +5,7 @@ use bellwether_campaign::Campaign;
 use bellwether_diff::Change;
 use bellwether_evm::{code::Programs, evm::Status};
 use bellwether_finding::Finding;
+use bellwether_fork::panics::contain;
 use bellwether_fuzzer::{
     shrunk,
     verdict::{SkipKind, Test},
@@ -72,7 +73,8 @@ impl<'a> Breakage<'a> {
             let build = Arc::new(self.setup.compiler().build_linked(project));
             (build.clone(), Arc::new(Programs::of(&build)))
         });
-        finding.fails_on(build, programs, &project.config)
+        // A finding stands unless a replay clears it.
+        contain(|| finding.fails_on(build, programs, &project.config)).unwrap_or(true)
     }
 
     /// A way to the failure of an old finding that the base does not have.

@@ -8,6 +8,7 @@ use super::{
     unseen,
 };
 use bellwether_campaign::Campaign;
+use bellwether_fork::panics::Activity;
 use bellwether_fuzzer::Event;
 use bellwether_report::{Known, Report, ReportedFinding, check::CheckOutput};
 use bellwether_source::compile::{Build, ContractId, SetupFact};
@@ -61,6 +62,22 @@ impl Finished<'_> {
         contracts.retain(|id| self.is_as_before(*id) || !changed.contains(id) && !self.affected.is_touched(*id));
         result.omit_unaffected(name, build, &contracts, edits.as_ref().is_some_and(|edits| edits.has_data));
         unseen::report(subject, build, (!self.outcome.has_same_bytecode).then_some(campaign), result);
+        // Judging may have added some.
+        result.report.add_panics(name, campaign);
+        result.is_unfinished |= self.is_unfinished();
+    }
+
+    /// Whether work was left undone that another run may do.
+    fn is_unfinished(&self) -> bool {
+        let Outcome { early_end, is_cut_short, base_error, unchecked_rules, .. } = &self.outcome;
+        let lacks_rules = *early_end == Some(EarlyEnd::Time) && !unchecked_rules.is_empty();
+        *is_cut_short || lacks_rules || base_error.is_some() || !self.campaign.panicked().is_empty()
+    }
+
+    /// The result of comparing a contract with the base. `None` after a panic, which leaves the contract not checked.
+    fn compared<T>(&self, build: &Build, contract: ContractId, work: impl FnOnce() -> T) -> Option<T> {
+        let name = build.qualified_name(contract);
+        Activity::Comparing.run(name.1, work).map_err(|error| self.campaign.report_panic(name, &error)).ok()
     }
 
     fn is_as_before(&self, contract: ContractId) -> bool {
@@ -76,11 +93,9 @@ impl Finished<'_> {
             return;
         }
         for reported in report.findings.iter_mut().filter(|it| it.project == *name && it.finding.is_serious()) {
-            let new_way = reported
-                .copies
-                .iter()
-                .chain([&reported.finding])
-                .find_map(|old| self.breakage.new_way(self.campaign, old));
+            let new_way = reported.copies.iter().chain([&reported.finding]).find_map(|old| {
+                self.compared(&old.harness.build, old.harness.contract, || self.breakage.new_way(self.campaign, old))?
+            });
             if let Some(finding) = new_way {
                 *reported = ReportedFinding { project: name.clone(), finding, copies: Vec::new(), known: None };
             }
@@ -90,6 +105,7 @@ impl Finished<'_> {
     /// Reports the contracts and tests that could be set up on the base, and no longer can.
     fn judge_setups(&self, result: &mut CheckOutput) {
         let Self { subject, build, .. } = *self;
+        let panicked = self.campaign.panicked();
         for event in &self.events {
             let (contract, why) = match event {
                 Event::Worldless { contract, why, .. } => (*contract, why),
@@ -101,8 +117,9 @@ impl Finished<'_> {
                 _ => self.is_final_build && !build.has_setup_fact(contract, SetupFact::Unsupported),
             };
             if may_be_broken
+                && panicked.iter().all(|it| it.contract != contract)
                 && result.cannot_run(&subject.name, build, contract)
-                && self.breakage.was_set_up(build, contract)
+                && self.compared(build, contract, || self.breakage.was_set_up(build, contract)) == Some(true)
             {
                 result.add_broken_contract(&subject.name, build, contract, why);
             }
@@ -115,7 +132,10 @@ impl Finished<'_> {
             return;
         }
         for test in self.campaign.tests().list {
-            let why = if self.outcome.early_end.is_none() && self.breakage.has_lost_all_inputs(&test) {
+            let has_lost_all_inputs = self.outcome.early_end.is_none()
+                && test.verdict.gap().is_some()
+                && self.compared(&test.build, test.contract, || self.breakage.has_lost_all_inputs(&test)) == Some(true);
+            let why = if has_lost_all_inputs {
                 format!("`vm.assume` rejects every input of `{}`", test.verdict.name())
             } else if let Some(finding) = self.breakage.muted_failure(&test) {
                 format!(

@@ -149,16 +149,31 @@ impl Search<'_> {
         self.judge_findings()
     }
 
-    /// Learns the base's rules, unless they are cached, and looks for calls that break them.
+    /// Learns the base's rules, unless they are cached, and looks for calls that break them. Each batch is searched before the
+    /// next is learned, so that a time limit costs only the last ones.
     fn check_rules(&mut self, changed: &BTreeSet<ContractId>) -> ControlFlow<EarlyEnd> {
         let Some(rules) = self.rules.take() else { return Continue(()) };
-        let resources = Resources {
-            compiler: self.compiler,
-            pool: &Pool::new(false),
-            workers: self.campaign.options().workers,
-            may_go_on: &|| self.check_time().is_continue(),
-        };
-        self.outcome.unchecked_rules = rules.check(self.campaign, &resources);
+        let mut missing = rules.check_cached(self.campaign);
+        loop {
+            let resources = Resources {
+                compiler: self.compiler,
+                pool: &Pool::new(false),
+                workers: self.campaign.options().workers,
+                may_go_on: &|| self.check_time().is_continue(),
+            };
+            let notes = rules.check_next(&mut missing, self.campaign, &resources);
+            self.outcome.unchecked_rules.extend(notes);
+            let searched = self.search_rules(changed);
+            if searched == Break(EarlyEnd::Time) {
+                self.outcome.unchecked_rules.extend(rules.out_of_time(&missing));
+            }
+            if searched.is_break() || missing.is_empty() {
+                return searched;
+            }
+        }
+    }
+
+    fn search_rules(&self, changed: &BTreeSet<ContractId>) -> ControlFlow<EarlyEnd> {
         self.check_time()?;
         for _ in 0..RULE_ROUNDS {
             if !self.round(Round::Rules, ROUND)? {

@@ -1,8 +1,9 @@
 //! `bellwether corpus export`: writes a corpus in the format of forge, Echidna or Medusa, to seed those fuzzers.
 
-use super::{harnesses::Subject, store::open_store};
+use super::{harnesses::Subject, left_out, store::open_store};
 use crate::{output, user_file};
 use anyhow::{Context, Result, bail};
+use bellwether_fork::panics::Activity;
 use bellwether_report::counted;
 use bellwether_search::corpus::{
     formats::{self, Expressed, Inexpressible, write},
@@ -58,7 +59,8 @@ pub(super) fn run(Arguments { format, corpus, out, subject }: &Arguments) -> Res
         // With several projects, each gets a subfolder.
         let out = if alone { out.clone() } else { out.join(&project.folder) };
         for harness in harnesses {
-            read += export(format, harness, &store, &out)?;
+            let exported = || export(format, harness, &store, &out);
+            read += left_out::on_panic(Activity::Replaying, &harness.compiled().name, exported).unwrap_or(Ok(0))?;
         }
     }
     if read == 0 {

@@ -1,8 +1,9 @@
 //! Selects and builds the harnesses for corpus import and export.
 
-use super::projects::CorpusProject;
+use super::{left_out, projects::CorpusProject};
 use anyhow::{Result, bail};
 use bellwether_evm::code::Programs;
+use bellwether_fork::panics::Activity;
 use bellwether_fuzzer::Options;
 use bellwether_world::harness::Harness;
 use std::{path::PathBuf, sync::Arc};
@@ -39,7 +40,8 @@ impl Subject {
             }
             let programs = Arc::new(Programs::of(&build));
             let config = &project.project.config;
-            let harness = |id| Harness::with_config(build.clone(), programs.clone(), id, config).ok();
+            let plan = |id| Harness::with_config(build.clone(), programs.clone(), id, config).ok();
+            let harness = |id| left_out::on_panic(Activity::Planning, &build.contract(id).name, || plan(id))?;
             let harnesses = contracts.into_iter().filter_map(harness).collect();
             all.push((project, harnesses));
         }

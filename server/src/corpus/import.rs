@@ -1,9 +1,10 @@
 //! `bellwether corpus import`: adds a forge, Echidna or Medusa corpus to a corpus folder. Nothing is executed: the next
 //! campaign replays the sequences and keeps those that add coverage.
 
-use super::{harnesses::Subject, store::open_store};
+use super::{harnesses::Subject, left_out, store::open_store};
 use crate::output;
 use anyhow::{Context, Result, bail};
+use bellwether_fork::panics::Activity;
 use bellwether_report::counted;
 use bellwether_search::corpus::{
     formats::{Adopted, Adoption, ForeignCall, read},
@@ -57,7 +58,10 @@ pub(super) fn run(Arguments { from, corpus, subject }: &Arguments) -> Result<()>
     }
     let mut summary = ImportSummary::default();
     for calls in &sequences {
-        let adopted = candidates.iter().filter_map(|candidate| Some((candidate, candidate.adoption.adopt(calls)?)));
+        let adopted = candidates.iter().filter_map(|candidate| {
+            let name = &candidate.harness.compiled().name;
+            Some((candidate, left_out::on_panic(Activity::Replaying, name, || candidate.adoption.adopt(calls))??))
+        });
         let adopted: Vec<(&Candidate<'_>, Adopted)> = adopted.collect();
         let best = adopted.iter().map(|(_, adopted)| adopted.fit).min();
         summary.unmatched += usize::from(best.is_none());

@@ -95,6 +95,9 @@ fn replay(corpus: &Path, project: &CorpusProject, build: &Arc<Build>) -> Result<
     let (campaign, events) = Campaign::start_with_events(options)?;
     campaign.rebase(build, &project.project.config, 1);
     while !matches!(events.recv(), Ok(Event::Quiet { .. }) | Err(_)) {}
+    for panicked in campaign.panicked() {
+        left_out::warn_of_panic(panicked.name(), &panicked.error);
+    }
     campaign.stop();
     Ok(())
 }

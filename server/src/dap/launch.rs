@@ -8,6 +8,7 @@ use crate::{
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether_evm::{code::Programs, evm::Status};
 use bellwether_finding::{Finding, Saved};
+use bellwether_fork::panics::Activity;
 use bellwether_search::tuning::overrides::search_rng;
 use bellwether_source::{
     compile::{Build, Compiler, ContractId, cache_folder},
@@ -120,8 +121,8 @@ impl Launched {
             contract.trim_end_matches(':').rsplit_once(':').unwrap_or(("", contract.trim_end_matches(':')));
         let build = Arc::new(build_test(project, file, contract, trusted));
         let id = find_contract(&build, file, contract)?;
-        let harness =
-            Arc::new(Harness::with_config(build.clone(), Arc::new(Programs::of(&build)), id, &project.config)?);
+        let plan = || Harness::with_config(build.clone(), Arc::new(Programs::of(&build)), id, &project.config);
+        let harness = Arc::new(Activity::Planning.run(contract, plan)??);
         if let Some(calls) = calls {
             let sequence = Sequence::from_json(calls, &harness.calls)
                 .context("`calls` does not fit the test; save and try again")?;

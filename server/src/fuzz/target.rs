@@ -3,6 +3,7 @@
 use super::{arguments::Arguments, changed::changed, prepared::Prepared, wanted::Wanted};
 use anyhow::{Result, bail};
 use bellwether_evm::code::Programs;
+use bellwether_fork::panics::Activity;
 use bellwether_fuzzer::{Lines, Options, Targets};
 use bellwether_source::{
     compile::{Build, Source, SourceId},
@@ -72,11 +73,12 @@ fn edits(project: &mut Prepared, harnesses: &[Harness], trusted: bool) -> Result
     Ok(dependents.filter_map(|(id, depends)| depends.then_some(id)).collect())
 }
 
-/// The harnesses that would be fuzzed. Link errors are reported later, by the campaign.
+/// The harnesses that would be fuzzed. Link errors and panics are reported later, by the campaign.
 fn harnesses(options: &Options, build: &Arc<Build>, config: &Config) -> Vec<Harness> {
     let programs = Arc::new(Programs::of(build));
     let ids = options.contracts_of(build).into_iter();
-    ids.filter_map(|id| Harness::with_config(build.clone(), programs.clone(), id, config).ok()).collect()
+    let plan = |id| Harness::with_config(build.clone(), programs.clone(), id, config).ok();
+    ids.filter_map(|id| Activity::Planning.run(&build.contract(id).name, || plan(id)).ok()?).collect()
 }
 
 fn name(harness: &Harness) -> String {

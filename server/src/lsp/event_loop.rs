@@ -2,8 +2,8 @@
 //! of the new state, and only then sends the resulting messages to the client.
 
 use super::{event::ServerEvent, panics::PanicReporter, state::GlobalState, view::ViewSender};
+use bellwether_fork::panics::contain;
 use std::{
-    panic::{AssertUnwindSafe, catch_unwind},
     sync::{
         Arc,
         mpsc::{Receiver, RecvTimeoutError},
@@ -74,14 +74,14 @@ impl EventLoop {
 
     /// Catches a panic, so that it does not end the server: the event is lost, and the next one is handled.
     fn guard<T>(&mut self, work: impl FnOnce(&mut GlobalState) -> T) -> Option<T> {
-        match catch_unwind(AssertUnwindSafe(|| work(&mut self.state))) {
+        match contain(|| work(&mut self.state)) {
             Ok(done) => {
                 self.in_a_row = 0;
                 Some(done)
             }
             Err(panic) => {
                 self.in_a_row += 1;
-                self.panics.report(panic.as_ref());
+                self.panics.report(&panic);
                 None
             }
         }

@@ -4,9 +4,9 @@
 use super::{documents::Documents, event::ServerEvent, project::results::Results, throttle::are_same};
 use bellwether_campaign::yield_to_others;
 use bellwether_finding::Finding;
+use bellwether_fork::panics::contain;
 use bellwether_fuzzer::FurthestCall;
 use std::{
-    panic::{AssertUnwindSafe, catch_unwind},
     path::PathBuf,
     sync::{Arc, mpsc::Sender},
 };
@@ -74,7 +74,7 @@ impl Explainer {
     fn start(&mut self, jobs: Vec<Job>, events: Sender<ServerEvent>) {
         let work = move || {
             yield_to_others();
-            let has_panicked = catch_unwind(AssertUnwindSafe(|| jobs.iter().for_each(Job::run))).is_err();
+            let has_panicked = contain(|| jobs.iter().for_each(Job::run)).is_err();
             // The receiver is gone once the server has shut down.
             let _ = events.send(ServerEvent::Explained { has_panicked });
         };

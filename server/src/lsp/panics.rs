@@ -2,12 +2,10 @@
 //! [`PanicReporter`] logs them all and shows the first to the user.
 
 use super::client::outbox::{Outbox, Outgoing};
-use std::{
-    any::Any,
-    sync::{
-        Arc,
-        atomic::{AtomicBool, Ordering},
-    },
+use bellwether_fork::panics::Panic;
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering},
 };
 use tower_lsp_server::ls_types::MessageType;
 
@@ -24,18 +22,12 @@ impl PanicReporter {
     }
 
     /// Reports a panic.
-    pub(super) fn report(&self, panic: &(dyn Any + Send)) {
-        tracing::error!("internal error: {}", panic_message(panic));
+    pub(super) fn report(&self, panic: &Panic) {
+        tracing::error!("internal error: {panic}");
         if !self.was_shown.swap(true, Ordering::SeqCst) {
             let words = "Bellwether had an internal error, and continues. What it shows may be incomplete until the server is restarted; \
                          the server's log has the details.";
             self.outbox.send(Outgoing::Show(MessageType::ERROR, words.to_owned()));
         }
     }
-}
-
-/// The message of a panic.
-pub(super) fn panic_message(panic: &(dyn Any + Send)) -> String {
-    let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
-    text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_else(|| "a panic without a message".to_owned())
 }

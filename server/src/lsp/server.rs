@@ -36,6 +36,7 @@ use super::{
     uri::path_of,
     view::{View, Views},
 };
+use bellwether_fork::panics::{Panic, contain};
 use parking_lot::Mutex;
 use serde_json::Value;
 use std::sync::{
@@ -158,9 +159,9 @@ impl Server {
         // The runtime would wait for one of its own blocking threads before it exits.
         std::thread::spawn(move || {
             let _progress = progress;
-            match std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| check.run())) {
+            match contain(|| check.run()) {
                 Ok(checked) => drop(done.send(checked)),
-                Err(panic) => panics.report(panic.as_ref()),
+                Err(panic) => panics.report(&panic),
             }
         });
         tokio::spawn(async move {
@@ -230,7 +231,7 @@ impl Server {
         let answered = tokio::task::spawn_blocking(move || answer(&view)).await;
         answered.map_err(|failure| {
             if let Ok(panic) = failure.try_into_panic() {
-                self.panics.report(panic.as_ref());
+                self.panics.report(&Panic::of(panic.as_ref()));
             }
             Error::internal_error()
         })

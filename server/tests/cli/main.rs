@@ -29,6 +29,7 @@ mod one_file;
 mod one_test;
 mod order;
 mod other_fuzzers;
+mod panics;
 mod proxies;
 mod proxy_life;
 mod reach;

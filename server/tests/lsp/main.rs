@@ -38,6 +38,7 @@ mod live;
 mod mutation;
 mod neovim;
 mod one_test;
+mod panics;
 mod properties;
 mod protocol;
 mod restart;

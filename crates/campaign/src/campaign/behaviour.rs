@@ -5,6 +5,7 @@ use crate::pool::{differ::Differ, task::Task};
 use bellwether_diff::{Diff, DiffReport};
 use bellwether_evm::code::Programs;
 use bellwether_finding::Finding;
+use bellwether_fork::panics::{Activity, InternalError};
 use bellwether_fuzzer::session::sessions::is_deployed_subclass;
 use bellwether_rules::RuleSet;
 use bellwether_source::compile::{Build, ContractId};
@@ -38,7 +39,9 @@ impl Campaign {
 
         let mut differs = Vec::new();
         for session in sessions.into_values().filter(|session| diff.applies_to(&session.harness)) {
-            differs.push(Differ::new(session, diff.clone(), (earlier_diff, &cleared), Arc::downgrade(&wanted)));
+            let start =
+                || Differ::new(session.clone(), diff.clone(), (earlier_diff, &cleared), Arc::downgrade(&wanted));
+            differs.extend(session.contain(Activity::Comparing, start));
         }
         // Most edits show on the first sequences of a test's world.
         differs.sort_by_key(|differ| {
@@ -75,9 +78,20 @@ impl Campaign {
         let edited = sessions.into_values().filter(|session| diff.edited_contract(&session.harness) == Some(contract));
         let edited = Vec::from_iter(edited);
         if edited.first().is_some_and(|session| diff.add_rules(session.harness.contract, rules, name)) {
-            let differs =
-                edited.into_iter().filter_map(|it| Differ::of_rules(it, diff.clone(), Arc::downgrade(&wanted)));
+            let differs = edited.iter().filter_map(|session| {
+                let start = || Differ::of_rules(session.clone(), diff.clone(), Arc::downgrade(&wanted));
+                session.contain(Activity::Comparing, start)?
+            });
             self.queue.add(generation, differs.map(|differ| Task::diff(differ, generation)).collect());
+        }
+    }
+
+    /// Withholds the verdicts of the edited version of a `contract` of the baseline, after a panic in the work on that.
+    pub fn report_panic_on_baseline(&self, contract: ContractId, error: &InternalError) {
+        let Some((diff, _)) = self.diff.lock().clone() else { return };
+        let sessions = self.sessions().clone();
+        for session in sessions.values().filter(|session| diff.edited_contract(&session.harness) == Some(contract)) {
+            session.report_panic(error.clone());
         }
     }
 

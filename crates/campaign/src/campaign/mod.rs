@@ -8,6 +8,8 @@ mod missing_worlds;
 mod model;
 mod orphans;
 mod oversize;
+mod panicked;
+pub(super) mod panics;
 mod planning;
 mod proxy_worlds;
 mod reach;

@@ -4,13 +4,17 @@
 use super::{
     baseline::Baseline,
     orphans::Orphans,
+    panics::Panics,
     unreplayed::{Unreplayed, mark_inconclusive},
 };
 use crate::pool::{Pool, Usage, focus::Focus, queue::Queue, task};
 use bellwether_diff::Diff;
 use bellwether_evm::code::Numbering;
 use bellwether_finding::{Finding, distinct};
-use bellwether_fork::budget::{self, Budget, Stop};
+use bellwether_fork::{
+    budget::{self, Budget, Stop},
+    panics::Activity,
+};
 use bellwether_fuzzer::{
     Event, EventSink, Options, Progress, Remark, Session, Survey, TargetReport,
     session::{
@@ -46,6 +50,8 @@ pub struct Campaign {
     pub(super) numbering: Mutex<Numbering>,
     /// How the worlds of the last build were planned.
     pub(super) plans: Plans,
+    /// Those of the last rebase.
+    pub(super) panics: Mutex<Option<Arc<Panics>>>,
     /// The deploy scripts of the last build that fail, and the parts of recordings that are no seeds.
     pub(super) unused_scripts: Mutex<Vec<Remark>>,
     /// The recordings of the last build, or their parts, that are stale or unusable.
@@ -112,6 +118,7 @@ impl Campaign {
             orphans: Mutex::default(),
             numbering: Mutex::default(),
             plans: Plans::default(),
+            panics: Mutex::default(),
             unused_scripts: Mutex::default(),
             recording_gaps: Mutex::default(),
             baseline: Mutex::default(),
@@ -185,7 +192,7 @@ impl Campaign {
         let generation = self.queue.generation();
         let wakes =
             |session: &&Arc<Session>| session.generation == generation && session.is_quiet() && session.has_received();
-        let tasks = self.sessions().values().filter(wakes).map(task::fuzzer).collect();
+        let tasks = self.sessions().values().filter(wakes).filter_map(task::fuzzer).collect();
         self.queue.add(generation, tasks);
         if self.sessions().values().any(|session| session.has_received()) {
             self.queue.resume();
@@ -318,7 +325,7 @@ impl Campaign {
         // A finding that is not reached in time keeps its sequence.
         let _ = Budget::until(Arc::new(move || Instant::now() >= deadline)).run(|| {
             for session in sessions.into_iter().filter(|session| !session.findings().is_empty()) {
-                Shrinks::new(session).report_best();
+                session.contain(Activity::Shrinking, || Shrinks::new(session.clone()).report_best());
                 budget::check();
             }
         });
@@ -352,7 +359,9 @@ impl Campaign {
     pub fn remarks(&self) -> Vec<Remark> {
         let sessions: Vec<Arc<Session>> = self.sessions().values().cloned().collect();
         let scripts = self.unused_scripts.lock().clone().into_iter().chain(self.recording_gaps());
-        sessions.iter().flat_map(|session| session.remarks()).chain(scripts).chain(self.upgrade_remarks()).collect()
+        let of_sessions =
+            sessions.iter().filter_map(|session| session.contain(Activity::Reporting, || session.remarks()));
+        of_sessions.flatten().chain(scripts).chain(self.upgrade_remarks()).collect()
     }
 
     /// The remarks on recorded tests that were not checked.
@@ -363,7 +372,8 @@ impl Campaign {
     /// One hint for each function that is the only one to break an accounting rule about sums or assets.
     pub fn hints(&self) -> Vec<Remark> {
         let sessions: Vec<Arc<Session>> = self.sessions().values().cloned().collect();
-        let mut hints = Vec::from_iter(sessions.iter().flat_map(|session| session.hints()));
+        let hints = sessions.iter().filter_map(|session| session.contain(Activity::Reporting, || session.hints()));
+        let mut hints = Vec::from_iter(hints.flatten());
         hints.sort_by(|one, other| (&one.file, one.line).cmp(&(&other.file, other.line)));
         hints.dedup_by(|one, other| (&one.file, one.line) == (&other.file, other.line));
         hints

@@ -1,9 +1,12 @@
 //! Plans the worlds of a build's contracts on all cores, and hands them over as they become ready.
 
-use super::model::Campaign;
+use super::{model::Campaign, panics::Panics};
 use crate::pool::turns::Turns;
 use bellwether_evm::code::Programs;
-use bellwether_fork::budget::{Budget, Interrupted, Stop};
+use bellwether_fork::{
+    budget::{Budget, Interrupted, Stop},
+    panics::Activity,
+};
 use bellwether_fuzzer::Remark;
 use bellwether_source::{
     compile::{Build, ContractId},
@@ -12,7 +15,7 @@ use bellwether_source::{
 use bellwether_world::{
     harness::Harness,
     world::{
-        Plans, WorldError,
+        Plans,
         foundry::{is_dedicated_world, is_script},
     },
 };
@@ -29,13 +32,13 @@ const FIRST_CONTRACTS: usize = 8;
 const MAX_WAIT: Duration = Duration::from_secs(1);
 
 /// A contract with its world, or the reason why it has none.
-pub(super) type Planned = (ContractId, Result<Result<Harness, WorldError>, Interrupted>);
+pub(super) type Planned = (ContractId, Result<Result<Harness, String>, Interrupted>);
 
 /// A remark on a deploy script, or a `setUp()` without tests, that failed and so cannot be used as a world.
 pub(super) fn unused_script(build: &Build, (id, planned): &Planned) -> Option<Remark> {
     let error = match planned.as_ref().ok()? {
         Ok(harness) => harness.world.setup_failure.clone()?,
-        Err(error) => error.to_string(),
+        Err(why) => why.clone(),
     };
     let (what, remedy) = if is_script(build, *id) {
         ("the deploy script", "give it defaults with `vm.envOr`, or deploy the contracts in a `setUp()`")
@@ -68,7 +71,11 @@ impl Campaign {
         let mut differs = self.sessions().values().any(|session| session.has_wrong_state());
         for harness in self.harnesses().iter().take_while(|_| !stop()) {
             let replan = || self.plans.replan(&harness.build, &harness.programs, harness.contract);
-            differs |= turns.run(Budget::until(stop.clone()), replan) == Ok(true);
+            match turns.run(Budget::until(stop.clone()), || Activity::Planning.run(&harness.compiled().name, replan)) {
+                Ok(Ok(is_other)) => differs |= is_other,
+                Ok(Err(error)) => self.report_panic(harness.build.qualified_name(harness.contract), &error),
+                Err(Interrupted) => {}
+            }
         }
         differs
     }
@@ -82,6 +89,7 @@ pub(super) struct Planning<'a> {
     pub(super) programs: Arc<Programs>,
     pub(super) config: &'a Config,
     pub(super) stop: Stop,
+    pub(super) panics: &'a Panics,
     /// Set while an edit is searched beside the planning.
     pub(super) turns: Option<Turns>,
 }
@@ -129,8 +137,12 @@ impl Planning<'_> {
             return (id, Err(Interrupted));
         }
         let plan = || Harness::planned_by(self.plans, self.build.clone(), self.programs.clone(), id, self.config);
+        let contained = || match self.panics.contain(Activity::Planning, id, plan) {
+            Ok(planned) => planned.map_err(|error| error.to_string()),
+            Err(error) => Err(error.to_string()),
+        };
         let _phase = tracing::trace_span!(target: "phase", "plan").entered();
-        (id, self.in_turn(Budget::until(self.stop.clone()), plan))
+        (id, self.in_turn(Budget::until(self.stop.clone()), contained))
     }
 
     pub(super) fn in_turn<T>(&self, budget: Budget, work: impl FnOnce() -> T) -> Result<T, Interrupted> {

@@ -2,7 +2,7 @@
 //! the parts that cannot be used.
 
 use super::planning::Planning;
-use bellwether_fork::budget::Budget;
+use bellwether_fork::{budget::Budget, panics::Activity};
 use bellwether_fuzzer::{Remark, session::sessions::is_product};
 use bellwether_source::{
     compile::{Build, ContractId},
@@ -42,7 +42,9 @@ impl Recordings {
             let file = format!("{}/{}", recording::FOLDER, path.file_name().unwrap_or_default().to_string_lossy());
             let whole = Remark { path, file, line: 1, message: String::new() };
             let result = match index < MAX_FILES {
-                true => all.add(planning, selected, (root, &whole)),
+                true => Activity::Replaying
+                    .run(&whole.file, || all.add(planning, selected, (root, &whole)))
+                    .unwrap_or_else(|error| Err(format!("the recording is not used: {error}"))),
                 false => Err(format!(
                     "the recording is not used, since only {MAX_FILES} are; delete those that are outdated"
                 )),
@@ -59,7 +61,7 @@ impl Recordings {
         selected: &[ContractId],
         (root, whole): (&Path, &Remark),
     ) -> Result<(), String> {
-        let Planning { plans, build, programs, config, stop, .. } = planning;
+        let Planning { plans, build, programs, config, stop, panics, .. } = planning;
         let file = &whole.file;
         let recording = plans.replays().read(&whole.path)?;
         let history =
@@ -70,7 +72,8 @@ impl Recordings {
         let history = Arc::new(history.map_err(|error| format!("the recording is not used: {error}"))?);
         let products = build.products(config);
         let wanted = selected.par_iter().filter(|id| has_production_code(build, &products, **id));
-        let worlds: Vec<Harness> = wanted.filter_map(|id| Harness::recorded_in(&history, *id)).collect();
+        let plan = |id| panics.contain(Activity::Planning, id, || Harness::recorded_in(&history, id)).ok()?;
+        let worlds: Vec<Harness> = wanted.copied().filter_map(plan).collect();
 
         let remark = |contract: Option<ContractId>, message: String| {
             let own = contract.map(|id| build.contract(id)).filter(|it| !build.source(it.source).foreign);

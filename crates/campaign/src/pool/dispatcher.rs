@@ -9,11 +9,11 @@ use super::{
     task::{LEAST_WORK, Spent, Task, Work},
     waiting::Waiting,
 };
+use bellwether_fork::panics::Activity;
 use bellwether_fuzzer::Session;
 use parking_lot::{Condvar, Mutex, MutexGuard};
 use std::{
     collections::{BTreeMap, BTreeSet},
-    panic::{AssertUnwindSafe, catch_unwind},
     sync::{Arc, Weak},
     time::{Duration, Instant},
 };
@@ -214,12 +214,9 @@ impl Dispatcher {
                 return;
             }
             for task in behind {
-                match catch_unwind(AssertUnwindSafe(|| task.migrate_to(membership.until_quiet))) {
-                    Ok(on) => tasks.extend(on),
-                    Err(_) => {
-                        tracing::error!("internal error: a fuzzer could not continue with the new build, and is lost");
-                    }
-                }
+                let newest = task.session().successor().unwrap_or(task.session()).clone();
+                let migrated = newest.contain(Activity::Rebasing, || task.migrate_to(membership.until_quiet));
+                tasks.extend(migrated.into_iter().flatten());
             }
         }
     }

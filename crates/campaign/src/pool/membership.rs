@@ -1,11 +1,9 @@
 //! A [`Membership`] is the state of a campaign that it shares with the threads of its pool: its generation, whether it is
 //! paused or ended, and the sink of its events.
 
+use bellwether_fork::panics::contain;
 use bellwether_fuzzer::{Event, EventSink};
-use std::{
-    panic::{AssertUnwindSafe, catch_unwind},
-    sync::atomic::{AtomicBool, AtomicU64, Ordering},
-};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 /// Identifies a campaign in its pool.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -51,7 +49,7 @@ impl Membership {
 
     /// Sends an event. A panic of the sink is caught, since the thread serves other campaigns too.
     pub(super) fn emit(&self, event: Event) {
-        if catch_unwind(AssertUnwindSafe(|| (self.listener)(event))).is_err() {
+        if contain(|| (self.listener)(event)).is_err() {
             tracing::error!("internal error: an event of a campaign could not be reported");
         }
     }

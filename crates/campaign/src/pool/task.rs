@@ -3,7 +3,7 @@
 
 use super::{differ::Differ, fair_queue::Urgency, focus::Rank, lanes::Lane};
 use bellwether_evm::evm::Executor;
-use bellwether_fork::budget::QUICK_BLOCKS;
+use bellwether_fork::{budget::QUICK_BLOCKS, panics::Activity};
 use bellwether_fuzzer::{
     Fuzzer, Session,
     session::{priority::Priority, sessions::Sessions, shrinks::Shrinks},
@@ -101,6 +101,14 @@ impl Task {
             Work::Fuzz(fuzzer) => fuzzer.session(),
             Work::Shrink(shrinks) => shrinks.session(),
             Work::Diff(differ) => &differ.session,
+        }
+    }
+
+    pub(super) fn activity(&self) -> Activity {
+        match &self.work {
+            Work::Fuzz(_) => Activity::Fuzzing,
+            Work::Shrink(_) => Activity::Shrinking,
+            Work::Diff(_) => Activity::Comparing,
         }
     }
 
@@ -259,10 +267,10 @@ impl Task {
     }
 }
 
-/// The task of an additional fuzzer of a session.
-pub(crate) fn fuzzer(session: &Arc<Session>) -> Task {
+/// The task of an additional fuzzer of a session. `None` if making the fuzzer panics.
+pub(crate) fn fuzzer(session: &Arc<Session>) -> Option<Task> {
     let index = session.shared.add_fuzzer();
-    Task::fuzz(Fuzzer::new(session.clone(), index), index, session.generation)
+    session.contain(Activity::Fuzzing, || Task::fuzz(Fuzzer::new(session.clone(), index), index, session.generation))
 }
 
 /// The task that shrinks a session's findings, if there are any to shrink and there is no such task yet.

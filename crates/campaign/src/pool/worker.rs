@@ -1,6 +1,6 @@
 //! A [`Worker`] is a thread of a [`Pool`](crate::Pool): it takes tasks, runs each for a slice, and gives it back. A fuzzer that
 //! panics is reported and replaced, and the thread continues. A session whose fuzzers panic too often is left alone until the
-//! next build; all other sessions and campaigns continue.
+//! next build, and after its first panic nothing in it passes. All other sessions and campaigns continue.
 //!
 //! A slice that takes long yields: the thread runs slices of other tasks on top of it, and then resumes it. The points at which it
 //! yields are counted in basic blocks, so one worker stays deterministic. A slice on top of another is interrupted if it takes long
@@ -17,6 +17,7 @@ use bellwether_evm::{code::Programs, evm::Executor};
 use bellwether_fork::{
     budget::{Budget, QUICK_BLOCKS, Stop, is_exhausted},
     fork::reads,
+    panics::{InternalError, contain},
 };
 use bellwether_fuzzer::{Event, Fuzzer, session::shrinks::Shrinks};
 use bellwether_source::project::EvmVersion;
@@ -24,7 +25,6 @@ use bellwether_world::harness::Harness;
 use cpu_time::ThreadTime;
 use std::{
     cell::Cell,
-    panic::{AssertUnwindSafe, catch_unwind},
     sync::{Arc, atomic::Ordering},
     thread::JoinHandle,
     time::Duration,
@@ -152,7 +152,7 @@ fn run_slice(dispatcher: &Arc<Dispatcher>, executors: &mut Executors, slice: Sli
         });
     }
     let last_discovery = session.shared.last_discovery();
-    let ran = catch_unwind(AssertUnwindSafe(|| {
+    let ran = task.activity().run(&session.harness.compiled().name, || {
         let executor = executors.of(membership.id, generation, &session.harness);
         let ended = budget.run(|| (task.run(executor, ticket.grant.lane, ticket.most, &*stop), is_exhausted()));
         let (spent, was_interrupted) = ended.unwrap_or((Spent::lost(0), true));
@@ -161,13 +161,13 @@ fn run_slice(dispatcher: &Arc<Dispatcher>, executors: &mut Executors, slice: Sli
         }
         task.needs_thread = was_interrupted;
         let has_twin = ticket.wants_twin && !stop() && !task.is_done(membership.until_quiet);
-        (spent, has_twin.then(|| task::fuzzer(&session)))
-    }));
+        (spent, if has_twin { task::fuzzer(&session) } else { None })
+    });
     let (task, twin, spent) = match ran {
         Ok((spent, twin)) => (Some(task).filter(|_| !spent.done), twin, spent),
-        Err(panic) => {
+        Err(error) => {
             *executors = Executors::default();
-            (replace(&membership, task, panic.as_ref()), None, Spent::lost(ticket.most))
+            (replace(&membership, task, &error), None, Spent::lost(ticket.most))
         }
     };
     let has_discovered = session.shared.last_discovery() != last_discovery;
@@ -193,20 +193,16 @@ fn take_cpu_time() -> Duration {
 
 /// Reports a panic with the data to reproduce it, and returns a replacement task: a fuzzer with a new seed, or a
 /// shrinking task that skips the offending finding. `None` if the session panics too often.
-fn replace(membership: &Membership, task: Task, panic: &(dyn std::any::Any + Send)) -> Option<Task> {
+fn replace(membership: &Membership, task: Task, error: &InternalError) -> Option<Task> {
     let session = task.session().clone();
-    let words = panic
-        .downcast_ref::<&str>()
-        .map(|text| (*text).to_owned())
-        .or_else(|| panic.downcast_ref::<String>().cloned())
-        .unwrap_or_else(|| "a panic without a message".to_owned());
+    session.record_panic(error.clone());
     let name = &session.harness.compiled().name;
     let doing = match &task.work {
         Work::Fuzz(fuzzer) => {
             // Fall back to the debug format if the sequence cannot be written as JSON.
             let calls = fuzzer.in_flight().map_or_else(String::new, |sequence| {
                 let written = || sequence.to_json(&session.harness.calls).to_string();
-                catch_unwind(AssertUnwindSafe(written)).unwrap_or_else(|_| format!("{sequence:?}"))
+                contain(written).unwrap_or_else(|_| format!("{sequence:?}"))
             });
             format!("fuzzer {}, sequence {calls}", task.index)
         }
@@ -217,17 +213,17 @@ fn replace(membership: &Membership, task: Task, panic: &(dyn std::any::Any + Sen
     let follows =
         if !session.is_abandoned() { "its fuzzing continues" } else { "it is not fuzzed until the next build" };
     let report = format!(
-        "{words}; build {}, contract {name}, seed {}, {doing}; {follows}",
-        session.harness.build.id, session.seed
+        "{}; build {}, contract {name}, seed {}, {doing}; {follows}",
+        error.panic, session.harness.build.id, session.seed
     );
     membership.emit(Event::Panicked { generation: task.generation, contract: name.clone(), report });
     if session.is_abandoned() {
         return None;
     }
     let (index, generation) = (task.index + panics * 1000, task.generation);
-    Some(match task.work {
-        Work::Fuzz(_) => Task::fuzz(Fuzzer::new(session, index), index, generation),
-        Work::Shrink(_) => Task::shrink(Shrinks::new(session), generation),
-        Work::Diff(_) => return None,
-    })
+    match task.work {
+        Work::Fuzz(_) => contain(|| Task::fuzz(Fuzzer::new(session, index), index, generation)).ok(),
+        Work::Shrink(_) => contain(|| Task::shrink(Shrinks::new(session), generation)).ok(),
+        Work::Diff(_) => None,
+    }
 }

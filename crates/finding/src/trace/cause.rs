@@ -6,6 +6,7 @@ use super::{
 };
 use crate::{model::Finding, story::sender, trace_values::CauseLine};
 use bellwether_evm::evm::CallKind;
+use bellwether_fork::panics::Activity;
 use bellwether_oracle::oracle::traits;
 use bellwether_source::compile::{Source, SourceRange};
 use bellwether_trace::{Callee, Failure, Frame, Input, Replay, Write};
@@ -29,6 +30,11 @@ pub struct RevertCause {
 impl RevertCause {
     /// Replays a sequence.
     pub fn of(harness: &Harness, sequence: &Sequence) -> Self {
+        // A function that never succeeds is listed as not checked, with or without its cause.
+        Activity::Tracing.run(&harness.compiled().name, || Self::trace(harness, sequence)).unwrap_or_default()
+    }
+
+    fn trace(harness: &Harness, sequence: &Sequence) -> Self {
         let run = TracedRun::of(Replay::new(harness, sequence), 0);
         let failure = run.headlines.len().checked_sub(1).and_then(|last| run.trace.revert_in(last));
         let Some(failure) = failure else { return Self::default() };
@@ -51,7 +57,15 @@ impl RevertCause {
 impl Finding {
     /// What the finding's own line and comparison do not say of its cause. The first use replays the sequence.
     pub fn cause(&self) -> &[CauseLine] {
-        self.cause.get_or_init(|| self.trace_cause().unwrap_or_default())
+        self.cause.get_or_init(|| match Activity::Tracing.run(&self.harness.compiled().name, || self.trace_cause()) {
+            Ok(lines) => lines.unwrap_or_default(),
+            Err(error) => {
+                let place = self.place();
+                let source = self.harness.build.sources[place.source.0 as usize].clone();
+                let before = "the cause of the failure at ".to_owned();
+                vec![CauseLine { before, source, span: place.span, after: format!(" is unknown: {error}") }]
+            }
+        })
     }
 
     /// The cause, if it has been asked for.

@@ -4,6 +4,7 @@
 use super::{backtrace::is_installed, run::TracedRun};
 use crate::{funding, model::Finding, story::sender};
 use bellwether_evm::evm::{CONSOLE_ADDRESS, CallKind, console_text};
+use bellwether_fork::panics::Activity;
 use bellwether_trace::{Callee, DefinitionKind, Event, Frame, Replay, SourceStep, StepKind};
 use bellwether_world::{
     harness::Harness,
@@ -41,13 +42,18 @@ impl Finding {
 
 /// The trace of a sequence in a world, as lines of plain text.
 pub fn trace(harness: &Harness, sequence: &Sequence) -> String {
-    TracedRun::of(Replay::new(harness, sequence), 0).text()
+    trace_from(harness, sequence, 0)
 }
 
 /// Like [`trace`], with only a line and the `console.log` for each setup step that precedes a call.
 pub fn trace_of_calls(harness: &Harness, sequence: &Sequence) -> String {
     let first = if sequence.transactions.is_empty() { 0 } else { sequence.setup.steps().len() };
-    TracedRun::of(Replay::new(harness, sequence), first).text()
+    trace_from(harness, sequence, first)
+}
+
+fn trace_from(harness: &Harness, sequence: &Sequence, first: usize) -> String {
+    let text = || TracedRun::of(Replay::new(harness, sequence), first).text();
+    Activity::Tracing.run(&harness.compiled().name, text).unwrap_or_else(|error| format!("no trace: {error}\n"))
 }
 
 /// Something that gets a line: the start of a step's frame, or one of its events.

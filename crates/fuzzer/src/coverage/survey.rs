@@ -13,6 +13,7 @@ use crate::{
         Session,
         call_records::{CallRecord, MANY_CALLS},
         findings::ends_in_own_contract,
+        panics::skip_for_panic,
         successes::{Ran, Successes},
         tallies::Tallies,
         worlds::Worlds,
@@ -20,6 +21,7 @@ use crate::{
     target::{At, asserting},
 };
 use bellwether_evm::code::{BlockId, ProgramId, ProgramOutline, Programs, Stage};
+use bellwether_fork::panics::Activity;
 use bellwether_oracle::{
     oracle::{Place, UserCheck, Violation, enabled, traits},
     witness::Skip,
@@ -90,6 +92,8 @@ pub struct ContractSurvey {
     pub unjudged: BTreeMap<SourceRange, Skip>,
     /// Why some oracles did not run on the contract, if so.
     pub(crate) skipped_oracles: Option<Skip>,
+    /// Set if the work on one of its worlds has panicked.
+    pub(crate) internal_error: Option<Skip>,
     /// The `assert`s that were evaluated in a successful call of the fuzzer, and have no finding. Each has the number of
     /// transactions that evaluated it, or zero if that is not known.
     pub(crate) held_assertions: BTreeMap<SourceRange, u64>,
@@ -214,7 +218,9 @@ impl Survey {
         let findings = all().filter(|session| is_newest(session)).flat_map(|session| session.findings());
         let violations = Vec::from_iter(findings.map(|finding| finding.violation));
         for worlds in contracts.iter().filter(|worlds| is_newest(worlds.first())) {
-            survey.contracts.push(worlds.survey(&survey.programs, &runners, (&successes, &tallies), &violations));
+            let of_contract = || worlds.survey(&survey.programs, &runners, (&successes, &tallies), &violations);
+            let of_contract = worlds.first().contain(Activity::Reporting, of_contract);
+            survey.contracts.extend(of_contract);
         }
         survey
     }
@@ -452,6 +458,7 @@ impl Worlds<'_> {
             fork_gaps: self.sessions().iter().flat_map(|session| session.fork_gaps()).collect(),
             unjudged: self.sessions().iter().flat_map(|session| session.unjudged()).collect(),
             skipped_oracles: self.sessions().iter().find_map(|session| session.skipped_oracles()),
+            internal_error: self.sessions().iter().find_map(|session| session.first_panic()).map(skip_for_panic),
             held_assertions,
             has_unconfirmed_states: self
                 .sessions()

@@ -16,6 +16,7 @@ pub(super) mod kept_states;
 mod load;
 mod model;
 pub mod new_checks;
+pub(super) mod panics;
 pub mod priority;
 mod reach_index;
 pub(super) mod recording;

@@ -99,7 +99,7 @@ pub struct Session {
     pub reports_improvements: bool,
     /// Whether it records what the session after an edit needs in order to keep its states.
     pub keeps_states: bool,
-    listener: EventSink,
+    pub(super) listener: EventSink,
     /// The handle to the corpus store.
     pub(crate) part: Option<StoreHandle>,
     /// The handle for corpus sync with other machines.

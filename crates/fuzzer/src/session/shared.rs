@@ -11,6 +11,7 @@ use bellwether_evm::{
     code::{BlockId, ProgramId},
     evm::Edge,
 };
+use bellwether_fork::panics::InternalError;
 use bellwether_search::corpus::{Entry, MemoryAccount, Objective, ReplayQueue, Shared, SharedCorpus};
 use dashmap::DashMap;
 use parking_lot::{Mutex, MutexGuard, RwLock};
@@ -52,6 +53,7 @@ pub struct SessionShared {
     /// The transaction count at the last new coverage or finding.
     novelty: AtomicU64,
     panics: AtomicUsize,
+    pub(super) first_panic: OnceLock<InternalError>,
     /// The time spent on lookahead analysis, in nanoseconds.
     looked: AtomicU64,
     pub started: Instant,
@@ -88,6 +90,7 @@ impl SessionShared {
             trial_runs: AtomicU64::new(0),
             novelty: AtomicU64::new(0),
             panics: AtomicUsize::new(0),
+            first_panic: OnceLock::new(),
             looked: AtomicU64::new(0),
             started: Instant::now(),
             call_records: Mutex::default(),

@@ -272,6 +272,9 @@ impl Results<'_> {
     fn obstacle(&self, test: CallId, record: &CallRecord) -> Option<Skip> {
         let (session, calls) = (self.session, &self.session.harness.calls);
         let kind = calls.property(test);
+        if let Some(error) = session.first_panic() {
+            return Some(not_run(error.to_string()));
+        }
         if let Some(why) = record.unsupported.clone().or_else(|| record.fork_gap()) {
             return Some(not_run(why));
         }

@@ -48,8 +48,13 @@ impl ContractSurvey {
             .collect()
     }
 
-    /// Withholds a ✓ until the states from before an edit are confirmed.
+    /// Withholds a ✓ after a panic, and until the states from before an edit are confirmed.
     pub(super) fn once_confirmed(&self, verdict: Verdict) -> Verdict {
+        if verdict.is_held()
+            && let Some(skip) = &self.internal_error
+        {
+            return Verdict::Skipped(skip.clone());
+        }
         if !self.has_unconfirmed_states || !verdict.is_held() {
             return verdict;
         }

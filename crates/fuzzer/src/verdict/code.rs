@@ -52,7 +52,11 @@ impl ContractSurvey {
         let functions = self.functions.iter().map(|function| function.definition).collect();
         let annotations = LazyCell::new(|| self.annotations_so_far());
         let blame = Blame { contract: self, tests, functions };
-        let failed = blame.violation(findings).or_else(|| self.gap(tests)).or_else(|| blame.doubt());
+        let failed = blame
+            .violation(findings)
+            .or_else(|| self.internal_error.clone().map(Verdict::Skipped))
+            .or_else(|| self.gap(tests))
+            .or_else(|| blame.doubt());
         // A test can fail with a finding that is suppressed or known.
         let failing = self.own_tests(tests).filter(|test| test.failure().is_some()).count() as u64;
         failed
@@ -101,6 +105,7 @@ impl ContractSurvey {
         let (source, span) = function.definition;
         blame
             .violation(findings)
+            .or_else(|| self.internal_error.clone().map(Verdict::Skipped))
             .or_else(|| blame.doubt())
             .or_else(|| (!self.has_passed(function)).then(|| self.why_not_passed(function)))
             .or_else(|| self.unchecked_annotation(&annotations, |it| it.range.0 == source && span.contains(it.subject)))

@@ -10,7 +10,10 @@ mod history;
 mod model;
 mod test_list;
 
-pub use super::session::verdicts::{TestFailure, TestStatus, TestVerdict};
+pub use super::session::{
+    panics::skip_for_panic,
+    verdicts::{TestFailure, TestStatus, TestVerdict},
+};
 pub use annotations::AnnotationVerdict;
 pub use bellwether_oracle::witness::{Checked, Skip, SkipKind};
 pub use blame::judge_tests;

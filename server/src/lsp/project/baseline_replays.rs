@@ -4,10 +4,8 @@
 use super::event::{BaselineReplay, EventSink, ProjectEvent};
 use bellwether_campaign::Campaign;
 use bellwether_finding::Finding;
-use std::{
-    panic::{AssertUnwindSafe, catch_unwind},
-    sync::Arc,
-};
+use bellwether_fork::panics::contain;
+use std::sync::Arc;
 
 /// Runs one batch of findings at a time.
 #[derive(Debug, Default)]
@@ -38,7 +36,7 @@ impl BaselineReplays {
                 let fails_on_baseline = campaign.upgrade()?.reverts_on_baseline(finding)?;
                 Some(BaselineReplay { finding: finding.id.clone(), fails_on_baseline })
             };
-            let replays = catch_unwind(AssertUnwindSafe(|| findings.iter().filter_map(replay).collect()));
+            let replays = contain(|| findings.iter().filter_map(replay).collect());
             events.emit(ProjectEvent::ReplayedOnBaseline { generation, replays: replays.unwrap_or_default() });
         };
         match std::thread::Builder::new().name("old-failures".to_owned()).spawn(work) {

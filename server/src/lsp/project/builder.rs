@@ -11,11 +11,12 @@ use super::{
 };
 use crate::{
     baseline::LayoutBaseline,
-    lsp::{client::phases::Clock, panics::panic_message, trust::REMEDY},
+    lsp::{client::phases::Clock, trust::REMEDY},
     seed::random_seed,
 };
 use bellwether_campaign::{Campaign, Pool};
 use bellwether_finding::ignore_mistakes;
+use bellwether_fork::panics::contain;
 use bellwether_fuzzer::{Options, Techniques};
 use bellwether_search::corpus::{exchange::Exchange, store::CorpusStore};
 use bellwether_source::{
@@ -25,7 +26,6 @@ use bellwether_source::{
 use bellwether_world::world::{unknown_contracts, unknown_harness_names, unmatched_prefixes};
 use std::{
     collections::{BTreeMap, BTreeSet},
-    panic::{AssertUnwindSafe, catch_unwind},
     path::{Path, PathBuf},
     sync::{
         Arc,
@@ -221,7 +221,7 @@ impl BuildLoop {
                 }
             }
             if let Some(((_, compiler), project)) = self.compiler.as_mut().zip(self.project.as_deref())
-                && let Err(panic) = guarded(|| compiler.draft(project, &unsaved))
+                && let Err(panic) = contain(|| compiler.draft(project, &unsaved))
             {
                 tracing::error!("internal error: compiling unsaved text panicked: {panic}");
                 self.compiler = None;
@@ -240,7 +240,7 @@ impl BuildLoop {
             return;
         };
         let is_needed = self.is_needed.clone();
-        match guarded(|| campaign.replan(Arc::new(move || is_needed.load(Ordering::SeqCst)))) {
+        match contain(|| campaign.replan(Arc::new(move || is_needed.load(Ordering::SeqCst)))) {
             Ok(true) => {
                 self.last = None;
                 self.events.emit(ProjectEvent::Compiler(CompilerEvent::Ready));
@@ -255,10 +255,10 @@ impl BuildLoop {
         while let Some(order) = self.next_order(orders) {
             let generation = order.generation;
             let (started, was_superseded) = (Instant::now(), self.superseded);
-            let outcome = guarded(|| self.compile(&order)).unwrap_or_else(|panic| {
+            let outcome = contain(|| self.compile(&order)).unwrap_or_else(|panic| {
                 // The compiler's state may be inconsistent.
                 self.compiler = None;
-                Err(BuildFailure::Panic(panic))
+                Err(BuildFailure::Panic(panic.to_string()))
             });
             let rebase = outcome.as_ref().ok().filter(|success| success.rebases).and_then(|success| {
                 let Compiled { build, project, .. } = &success.compiled;
@@ -285,7 +285,7 @@ impl BuildLoop {
                     may_stop && stale.load(Ordering::SeqCst) && started.elapsed() > STALE_REBASE_GRACE
                 });
                 let rebase = || campaign.rebase_until(&build, &project.config, generation, stop.clone());
-                let turned = guarded(|| {
+                let turned = contain(|| {
                     let has_turned = tracing::trace_span!(target: "phase", "plan").in_scope(rebase);
                     has_turned.then(|| (started.elapsed(), Box::new(Measured::of(&campaign))))
                 });
@@ -554,11 +554,6 @@ fn mistaken_ignores(project: &Project, build: &Build) -> Vec<ProjectWarning> {
     });
     let is_own = |file: &Path| project.role(file) != FileRole::Dependency;
     warnings.filter(|warning| warning.file.as_deref().is_some_and(is_own)).collect()
-}
-
-/// Runs a function; returns the message of its panic, if it panics.
-fn guarded<T>(run: impl FnOnce() -> T) -> Result<T, String> {
-    catch_unwind(AssertUnwindSafe(run)).map_err(|panic| panic_message(panic.as_ref()))
 }
 
 fn half_of_the_cores() -> usize {

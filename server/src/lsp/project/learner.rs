@@ -6,6 +6,7 @@
 
 use crate::baseline::{BaseRules, Resources, RuleCache, learn_from};
 use bellwether_campaign::{Campaign, Pool};
+use bellwether_fork::panics::{Activity, contain};
 use bellwether_fuzzer::ContractSurvey;
 use bellwether_source::compile::{Build, Compiler, ContractId};
 use bellwether_world::harness::HarnessKind;
@@ -13,7 +14,6 @@ use cpu_time::ProcessTime;
 use std::{
     cell::{Cell, RefCell},
     collections::BTreeSet,
-    panic::{AssertUnwindSafe, catch_unwind},
     path::PathBuf,
     sync::{
         Arc, Weak,
@@ -69,7 +69,7 @@ impl Learner {
 
     fn work(&self) {
         while let Some(lesson) = self.next.take().or_else(|| self.lessons.recv().ok()) {
-            if catch_unwind(AssertUnwindSafe(|| self.take(&lesson))).is_err() {
+            if contain(|| self.take(&lesson)).is_err() {
                 tracing::error!("internal error: learning the rules of the baseline panicked");
             }
         }
@@ -111,12 +111,15 @@ impl Learner {
         // In the editor's pool, the base would get only the small share of an unrelated contract.
         let pool = Pool::new(false);
         let resources = Resources { compiler: &lesson.compiler, pool: &pool, workers: 1, may_go_on: &may_go_on };
-        for why in base.learn(&missing, &resources).into_values().filter_map(Result::err) {
-            tracing::info!("the rules of an edited contract were not learned: {why}");
+        let learned = base.learn_next(&mut missing, &resources);
+        let Some(campaign) = lesson.campaign.upgrade() else { return };
+        for (contract, learned) in learned {
+            if let Err(why) = learned {
+                tracing::info!("the rules of an edited contract were not learned: {why}");
+                why.report(&campaign, contract);
+            }
         }
-        if let Some(campaign) = lesson.campaign.upgrade() {
-            base.check_cached(&campaign);
-        }
+        base.check_cached(&campaign);
     }
 
     /// Learns from the running campaign, before the first edit. `done` holds the files that need no more of that.
@@ -142,7 +145,12 @@ impl Learner {
             done.insert(file);
         }
         for survey in contracts.iter().filter(is_ready) {
-            learn_from(survey, &lesson.cache, &|| self.wait_for_turn(lesson));
+            let name = &survey.harness.compiled().name;
+            let learn = || learn_from(survey, &lesson.cache, &|| self.wait_for_turn(lesson));
+            // No verdict needs these rules before an edit, which learns them again.
+            if let Err(error) = Activity::LearningRules.run(name, learn) {
+                tracing::error!("internal error in {name}: {error}");
+            }
         }
     }
 

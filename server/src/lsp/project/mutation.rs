@@ -7,12 +7,12 @@ use crate::{
     mutate::{EXECUTIONS, store_path},
     seed::random_seed,
 };
+use bellwether_fork::panics::contain;
 use bellwether_fuzzer::Lines;
 use bellwether_mutate::{self as mutate, Mutant, Mutation, Options, Outcome};
 use bellwether_source::compile::{Build, Compiler, Source, Timeouts, Toolchain, cache_folder};
 use std::{
     collections::{BTreeSet, VecDeque},
-    panic::{AssertUnwindSafe, catch_unwind},
     path::{Path, PathBuf},
     sync::{
         Arc,
@@ -137,7 +137,7 @@ impl MutationQueue {
             Some(Job { scope: scope.clone(), is_asked, stopped: stopped.clone(), toolchain: toolchain.clone() });
         let (compiled, workspace) = (compiled.clone(), workspace.to_owned());
         let work = move || {
-            let results = catch_unwind(AssertUnwindSafe(|| run(&scope, (&compiled, &workspace), &toolchain, &stopped)));
+            let results = contain(|| run(&scope, (&compiled, &workspace), &toolchain, &stopped));
             let results = results.unwrap_or_else(|_| Err("internal error; see the log".to_owned()));
             done(Mutated { scope, is_asked, results, stopped });
         };

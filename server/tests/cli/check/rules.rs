@@ -100,3 +100,18 @@ fn accept_keeps_line_endings_and_refuses_bad_input() {
     let comment = "    // bellwether-ignore behaviour: two lines\r\n    function take";
     assert_eq!(fs::read_to_string(&path).unwrap(), source.replace("    function take", comment));
 }
+
+#[test]
+#[ignore = "a long search"]
+fn the_rules_of_every_edited_contract_are_learned() {
+    let repository = Repository::of(&[]);
+    let files = Vec::from_iter((0..7).map(|number| format!("src/Bank{number}.sol")));
+    for (number, file) in files.iter().enumerate() {
+        repository.write(file, &BANK.replace("Bank", &format!("Bank{number}")));
+    }
+    repository.commit("");
+    // The last one is beyond the first batch.
+    files[..6].iter().for_each(|file| repository.edit(file, DEBIT, "total = total - amount;"));
+    repository.edit(&files[6], DEBIT, "");
+    assert_says(check(&repository, ""), 1, &["breaks `sum(held) == total`", "src/Bank6.sol"]);
+}

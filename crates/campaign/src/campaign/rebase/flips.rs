@@ -2,6 +2,7 @@
 
 use super::turn::Rebase;
 use bellwether_finding::{Discovery, flipped_findings};
+use bellwether_fork::panics::Activity;
 use bellwether_fuzzer::session::sessions::Sessions;
 use bellwether_world::{harness::Key, world::recorded::Flip};
 use std::{collections::BTreeMap, sync::Arc};
@@ -22,7 +23,8 @@ impl Rebase<'_> {
                 let session = &sessions[key];
                 let elapsed = Some(session.shared.started.elapsed());
                 let discovery = Discovery { seed: session.seed, executions: session.executions(), elapsed };
-                for finding in flipped_findings(&history, &flips, &session.harness, discovery) {
+                let findings = || flipped_findings(&history, &flips, &session.harness, discovery);
+                for finding in session.contain(Activity::Replaying, findings).into_iter().flatten() {
                     session.publish(Arc::new(finding.under(self.config)));
                 }
             }

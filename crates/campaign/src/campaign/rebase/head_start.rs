@@ -4,6 +4,7 @@
 
 use super::{lineage::Lineage, turn::Rebase};
 use crate::pool::{queue::Hold, task};
+use bellwether_fork::panics::{Activity, contain};
 use bellwether_fuzzer::Session;
 use bellwether_world::harness::{Harness, HarnessKind};
 use std::sync::Arc;
@@ -48,14 +49,16 @@ impl Rebase<'_> {
         if early.is_empty() {
             queue.begin(self.generation);
         }
-        let session = self.session(harness, lineage);
+        // The rebase opens it again after a panic, and reports that.
+        let Ok(session) = contain(|| self.session(harness, lineage)) else { return };
+        let Some(fuzzer) = task::fuzzer(&session) else { return };
         if before.has_other_world() {
             session.set_has_other_world();
         }
         self.campaign.pool.bring_to_foreground();
         // The tasks of the old build are parked by now.
         *hold = None;
-        queue.start_early(task::fuzzer(&session));
+        queue.start_early(fuzzer);
         early.push(session);
     }
 
@@ -87,6 +90,6 @@ impl Rebase<'_> {
         let contract = self.build.find_contract(&key.file, &key.name)?;
         let Some((file, name)) = &key.suite else { return self.planning.world_of(contract) };
         let suite = self.planning.world_of(self.build.find_contract(file, name)?)?;
-        Harness::made_like(&suite, contract, old)
+        self.planning.panics.contain(Activity::Planning, contract, || Harness::made_like(&suite, contract, old)).ok()?
     }
 }

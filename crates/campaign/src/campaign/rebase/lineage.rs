@@ -42,6 +42,15 @@ impl Lineage {
     pub(super) fn is_new(&self) -> bool {
         matches!(self, Self::New | Self::Seeded(..))
     }
+
+    /// The world's session on the last build.
+    pub(super) fn predecessor(&self) -> Option<&Arc<Session>> {
+        match self {
+            Self::Same(before) | Self::Changed(before) => Some(before),
+            Self::Restored(_, before) => before.as_ref(),
+            Self::New | Self::Seeded(..) => None,
+        }
+    }
 }
 
 impl Rebase<'_> {
@@ -56,7 +65,7 @@ impl Rebase<'_> {
                     let session = old.remove(&key);
                     found.push((key, Arc::new(harness), session));
                 }
-                Ok(Err(error)) => drop(self.worldless.insert(id, error.to_string())),
+                Ok(Err(why)) => drop(self.worldless.insert(id, why)),
                 Err(_) => drop(self.worldless.insert(id, NOT_PLANNED.to_owned())),
             }
         }
@@ -130,7 +139,7 @@ impl Rebase<'_> {
         let is_same = |session: &&Arc<Session>| {
             session.seed == self.options.seed
                 && session.techniques == self.options.techniques
-                && !session.is_abandoned()
+                && session.first_panic().is_none()
                 && !session.has_wrong_state()
                 && session.fork_gaps().is_empty()
                 && !Campaign::switches_on(&session.config(), self.config)

@@ -12,6 +12,7 @@
 //! the same bug, only one of the findings is replayed at once.
 
 mod carry;
+mod contained;
 mod flips;
 mod head_start;
 mod lineage;
@@ -23,6 +24,7 @@ mod worlds;
 use super::{
     model::Campaign,
     oversize::oversize,
+    panics::Panics,
     planning::{Planned, Planning},
     recordings::Recordings,
 };
@@ -75,12 +77,22 @@ impl Campaign {
         orphans.begin(build, config, options.archive.as_deref());
         let of_retired = Vec::from_iter(retired.values().flat_map(|session| session.findings()));
         let shown = self.findings().into_iter().chain(distinct(&of_retired).into_iter().cloned()).collect();
+        let panics = Arc::new(Panics::new(build.clone(), generation, self.listener.clone()));
+        *self.panics.lock() = Some(panics.clone());
         let mut turn = Rebase {
             campaign: self,
             options,
             config,
             build,
-            planning: Planning { plans: &self.plans, build, programs: programs.clone(), config, stop, turns: None },
+            planning: Planning {
+                plans: &self.plans,
+                build,
+                programs: programs.clone(),
+                config,
+                stop,
+                panics: &panics,
+                turns: None,
+            },
             programs,
             generation,
             changes: Vec::new(),
@@ -199,6 +211,7 @@ impl Rebase<'_> {
                 self.open(behind_proxies, &mut new);
                 sessions.extend(new.clone());
                 self.report_flips(&sessions);
+                self.settle_panics(&sessions);
                 self.settle_orphans(&sessions);
             }
             queue.expect_more(!is_last);
@@ -223,9 +236,7 @@ impl Rebase<'_> {
             if self.is_of_last_good_code(&key, &session) {
                 let harness = session.harness.clone();
                 let lineage = self.lineage(&key, Some(session), &harness);
-                let session = self.session(harness, lineage);
-                campaign.compare_layout(&session, self.config);
-                sessions.insert(key, session);
+                sessions.extend(self.contained_session(harness, lineage).map(|session| (key, session)));
             } else {
                 let postponed = self.take_postponed(&session);
                 self.report_fixed(session.replay_earlier(&postponed));
@@ -237,6 +248,7 @@ impl Rebase<'_> {
             }
         }
         self.report_flips(&sessions);
+        self.settle_panics(&sessions);
         self.settle_orphans(&sessions);
         if !self.ended.is_empty() || !self.back.is_empty() {
             *campaign.retired.lock() = std::mem::take(&mut self.ended);
@@ -273,11 +285,10 @@ impl Rebase<'_> {
                 });
             }
             let is_new = lineage.is_new();
-            let session = self.session(harness, lineage);
+            let Some(session) = self.contained_session(harness, lineage) else { continue };
             if !is_new && session.edit.is_some() && session.has_own_edit() {
                 self.edited.push(session.clone());
             }
-            self.campaign.compare_layout(&session, self.config);
             sessions.insert(key, session);
         }
     }
@@ -300,7 +311,7 @@ impl Rebase<'_> {
             !session.is_quiet() && (is_back || session.shared.fuzzers() == 0)
         };
         let mut tasks = queue.unpark();
-        tasks.extend(new.values().filter(lacks_fuzzer).map(task::fuzzer));
+        tasks.extend(new.values().filter(lacks_fuzzer).filter_map(task::fuzzer));
         let mut tasks = task::interleaved(tasks, sessions);
         tasks.extend(new.values().filter_map(task::shrink));
         if self.edit.is_some() || !self.back.is_empty() {

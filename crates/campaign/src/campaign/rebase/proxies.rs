@@ -1,6 +1,7 @@
 //! Adds the worlds in which the contracts of a build run behind a proxy.
 
 use super::{lineage::Contract, turn::Rebase};
+use bellwether_fork::panics::Activity;
 use bellwether_fuzzer::session::sessions::{Sessions, is_product};
 use std::sync::Arc;
 
@@ -13,7 +14,8 @@ impl Rebase<'_> {
             if !is_product(self.build, &products, session.harness.contract) {
                 continue;
             }
-            for harness in self.campaign.proxy_worlds(key, &session.harness, self.config).into_iter().map(Arc::new) {
+            let plan = || self.campaign.proxy_worlds(key, &session.harness, self.config);
+            for harness in session.contain(Activity::Planning, plan).into_iter().flatten().map(Arc::new) {
                 let key = harness.key();
                 let lineage = self.lineage(&key, old.remove(&key), &harness);
                 contracts.push(Contract { key, harness, lineage });

@@ -123,6 +123,12 @@ impl Rebase<'_> {
         self.affected_suites.as_deref().unwrap_or_default()
     }
 
+    pub(super) fn report_worldless(&self, contract: ContractId, why: String) {
+        self.campaign.history().add_worldless(contract, why.clone());
+        let (generation, build) = (self.generation, self.build.clone());
+        (self.campaign.listener)(Event::Worldless { generation, build, contract, why });
+    }
+
     pub(super) fn report_fixed(&self, ids: Vec<String>) {
         for id in ids {
             (self.campaign.listener)(Event::Fixed { generation: self.generation, id });

@@ -4,8 +4,9 @@ use super::{lineage::Contract, turn::Rebase};
 use crate::campaign::{planning::unused_script, recordings::Recordings, suite_choice};
 use bellwether_evm::code::Stage;
 use bellwether_finding::Finding;
+use bellwether_fork::panics::Activity;
 use bellwether_fuzzer::{
-    Event, Session,
+    Session,
     session::sessions::{Sessions, is_product},
 };
 use bellwether_source::compile::ContractId;
@@ -41,8 +42,9 @@ impl Rebase<'_> {
         wanted.extend(further);
         for id in wanted {
             let seeding = suite_choice::seeding(&suites, id);
-            let worlds =
-                self.worlds_for(id, &suites, old).filter_map(|suite| Harness::made_by_tests(suite, id, &seeding));
+            let panics = self.planning.panics;
+            let plan = |suite| panics.contain(Activity::Planning, id, || Harness::made_by_tests(suite, id, &seeding));
+            let worlds = self.worlds_for(id, &suites, old).filter_map(|suite| plan(suite).ok()?);
             for harness in worlds.map(Arc::new) {
                 let key = harness.key();
                 let lineage = self.lineage(&key, old.remove(&key), &harness);
@@ -60,10 +62,8 @@ impl Rebase<'_> {
             self.record_subclass(session);
         }
         for (contract, why) in self.worldless.clone() {
-            if !self.made.contains(&contract) {
-                self.campaign.history().add_worldless(contract, why.clone());
-                let (generation, build) = (self.generation, self.build.clone());
-                (self.campaign.listener)(Event::Worldless { generation, build, contract, why });
+            if !self.made.contains(&contract) && !self.planning.panics.has(contract) {
+                self.report_worldless(contract, why);
             }
         }
     }

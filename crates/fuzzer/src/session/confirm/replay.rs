@@ -8,6 +8,7 @@ use bellwether_finding::{Discovery, Finding, NOT_REPLAYED, RESTORE_WORLD};
 use bellwether_fork::{
     budget::{Interrupted, QUICK_BLOCKS, within},
     fork::reads,
+    panics::{Activity, InternalError},
 };
 use bellwether_oracle::{
     oracle::{self, OracleSet, Violation},
@@ -37,7 +38,11 @@ impl Session {
         let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
         let mut gone = Vec::new();
         for old in earlier {
-            match within(QUICK_BLOCKS, || self.replay_one(&mut oracles, old)) {
+            let replay = || {
+                let replayed = self.contain(Activity::Replaying, || self.replay_one(&mut oracles, old));
+                replayed.unwrap_or_else(|| Checked::skipped(NOT_REPLAYED, "its replay panicked", InternalError::REMEDY))
+            };
+            match within(QUICK_BLOCKS, replay) {
                 Ok(result) => gone.extend(self.carry_over(old, result)),
                 Err(Interrupted) => gone.extend(self.replay_later(old)),
             }

@@ -3,7 +3,10 @@
 use crate::session::{model::Session, sessions::Sessions};
 use bellwether_evm::evm::TEST_ADDRESS;
 use bellwether_finding::{self as finding, Finding};
-use bellwether_fork::budget::{QUICK_BLOCKS, within};
+use bellwether_fork::{
+    budget::{QUICK_BLOCKS, within},
+    panics::Activity,
+};
 use bellwether_oracle::experiment::map_accounts;
 use bellwether_world::{
     harness::Checkpoints,
@@ -44,7 +47,8 @@ pub fn link_worlds(sessions: &Sessions) -> Vec<Arc<Session>> {
 pub fn retry_in_real_worlds(sessions: &[Arc<Session>]) {
     for session in sessions {
         // A slow replay is left to the fuzzers of the real world.
-        let _ = within(QUICK_BLOCKS, || session.findings().iter().for_each(|finding| session.retry(&[finding])));
+        let retry = || session.findings().iter().for_each(|finding| session.retry(&[finding]));
+        let _ = within(QUICK_BLOCKS, || session.contain(Activity::Replaying, retry));
     }
 }
 

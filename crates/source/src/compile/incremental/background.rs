@@ -14,10 +14,10 @@ use crate::{
     },
     project::{ProfileId, Project},
 };
+use bellwether_fork::panics::contain;
 use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet},
-    panic::{AssertUnwindSafe, catch_unwind},
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -162,7 +162,7 @@ fn work(orders: &Receiver<Order>, on_answer: &dyn Fn(&Flags)) {
             let outcome = batch.incremental(&job.inlining, &is_cancelled).run(job.files.keys().copied().collect());
             outcome.unanswered.map(|error| error.to_string())
         };
-        let unanswered = catch_unwind(AssertUnwindSafe(compile))
+        let unanswered = contain(compile)
             .unwrap_or_else(|_| Some("internal error while compiling in the background; see the log".to_owned()));
         let unanswered = unanswered.map(|why| (job.files.into_values().collect(), why));
         if done.send(Finished { cache: job.cache, failures, unanswered }).is_ok() {
