@@ -33,13 +33,22 @@ pub(crate) fn open(path: &Path, trusted: bool) -> Result<Project> {
 /// Warns about invalid or ignored settings, and about an unwritable cache.
 pub(crate) fn print_warnings(project: &Project) {
     project.warnings.iter().for_each(print_warning);
-    let cache = project_folder(&cache_folder(project), project.original_root());
-    if let Err(error) = CorpusStore::check_folder(&cache) {
-        output::note(&format!(
-            "warning: the cache {} cannot be written ({error}), so the next run compiles everything again; make it writable",
-            cache.display()
-        ));
+    if let Some(warning) = cache_warning(project) {
+        output::note(&warning);
     }
+}
+
+/// The cause and the remedy, if a project's cache cannot be written.
+pub(crate) fn cache_warning(project: &Project) -> Option<String> {
+    let cache = project_folder(&cache_folder(project), project.original_root());
+    CorpusStore::check_folder(&cache).err().map(|error| unwritable_cache(&cache, &error))
+}
+
+pub(crate) fn unwritable_cache(cache: &Path, error: &std::io::Error) -> String {
+    format!(
+        "warning: the cache {} cannot be written ({error}), so the next run compiles everything again; make it writable",
+        cache.display()
+    )
 }
 
 /// Prints a configuration warning.

@@ -16,13 +16,15 @@ use crate::{
     fuzz::rebase,
     output, reported_findings,
     run_setup::{RunSetup, on_interrupt},
+    trust,
 };
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use bellwether_campaign::{Campaign, Round};
+use bellwether_fork::fork;
 use bellwether_fuzzer::Options;
-use bellwether_report::{Report, check::CheckOutput};
+use bellwether_report::{ProblemKind, Report, check::CheckOutput};
 use bellwether_search::{corpus::store::CorpusStore, tuning::overrides::rule_effort};
-use bellwether_source::compile::{Build, ContractId, Timeouts, Toolchain, cache_folder};
+use bellwether_source::compile::{Build, ContractId, Timeouts, Toolchain, cache_folder, has_compiler_failed};
 use bellwether_world::harness::HarnessKind;
 use std::{
     sync::{Arc, atomic::Ordering},
@@ -57,10 +59,35 @@ pub(super) fn check_all(arguments: &Arguments, subjects: &[Subject]) -> Result<C
         }
         ProjectCheck { arguments, subject, setup: &setup, breakage: Breakage::new(&setup, old) }.run(&mut result)?;
     }
+    let lacked_compiler = has_compiler_failed(&toolchain);
     // A comparison's compiler may still be running.
     toolchain.stop();
     result.report.interrupted = interrupted.load(Ordering::SeqCst);
+    let lacked_node = fork::usage().iter().any(|usage| usage.failure.is_some());
+    // A breakage stands whatever else was left undone, unless the machine may have caused it.
+    result.is_unfinished = result.is_unfinished && !result.has_breakage() || lacked_compiler || lacked_node;
+    if lacked_compiler && !result.has_failed() && !result.report.interrupted {
+        require_compiler(subjects, &result.report)?;
+    }
     Ok(result)
+}
+
+/// A file that lacks its compiler on the base too is only listed as not checked. That is no pass if nothing else ran, or if the
+/// cache could not take the compiler.
+fn require_compiler(subjects: &[Subject], report: &Report) -> Result<()> {
+    let Some(problem) = report.errors.iter().find(|problem| problem.kind == ProblemKind::Compiling) else {
+        return Ok(());
+    };
+    if subjects.iter().any(|subject| trust::cache_warning(&subject.project).is_some()) {
+        bail!(
+            "the edits are not checked, since the cache cannot take a compiler; make it writable: {}",
+            problem.message
+        );
+    }
+    if report.nothing_ran() {
+        bail!("the edits are not checked: {}", problem.message);
+    }
+    Ok(())
 }
 
 struct ProjectCheck<'a> {

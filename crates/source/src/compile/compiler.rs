@@ -355,6 +355,7 @@ impl Compiler {
                         }
                         (Some(errors), _) => compilation.reasons.does_not_compile(unit.id, errors.errors),
                         (None, Unavailable::Missing(error)) => {
+                            self.toolchain.record_failure();
                             compilation.reasons.no_compiler(unit.id, self.toolchain.explain(&error));
                         }
                     }
@@ -390,6 +391,7 @@ impl Compiler {
             compilation.uncached.extend(Uncached::all(project, &solc, profile, how, outcome.uncached));
             if let Some(error) = outcome.unanswered {
                 self.toolchain.forget(&solc);
+                self.toolchain.record_failure();
                 compilation.reasons.no_answer(self.toolchain.explain(&error));
             }
         }

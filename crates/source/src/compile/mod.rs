@@ -94,7 +94,7 @@ pub use solc::{Files, NO_ANSWER, SolcError, Timeouts};
 pub use solc_input::{SolcInput, solc_inputs};
 pub use standard_json::read_source_map;
 pub use stub::Stub;
-pub use toolchain::{NoCompiler, Toolchain};
+pub use toolchain::{NoCompiler, Toolchain, has_compiler_failed};
 pub use wrappers::wrapped_file;
 
 use crate::project::{Project, SolcChoice, release_of};

@@ -23,6 +23,7 @@ use std::{
     path::{Path, PathBuf},
     sync::{
         Arc, Weak,
+        atomic::{AtomicBool, Ordering},
         mpsc::{Receiver, RecvTimeoutError, Sender, channel},
     },
     time::Duration,
@@ -66,6 +67,8 @@ struct Shared {
     outputs: Option<PathBuf>,
     /// Replaces the `node` on PATH.
     node: Option<PathBuf>,
+    /// Whether a compiler has crashed, hung or been unavailable.
+    has_failed: AtomicBool,
 }
 
 /// Holds a compiler, and is locked while it starts.
@@ -89,6 +92,11 @@ pub(super) enum CompilerLookup {
     Pending(Version),
     /// No compiler is available.
     Missing(NoCompiler),
+}
+
+/// Whether a build has lacked files because a compiler crashed, hung or was unavailable. Another run may have them.
+pub fn has_compiler_failed(toolchain: &Toolchain) -> bool {
+    toolchain.shared.has_failed.load(Ordering::SeqCst)
 }
 
 impl Toolchain {
@@ -128,6 +136,7 @@ impl Toolchain {
             idle,
             outputs: outputs.or_else(|| std::env::var_os(output_store::VARIABLE).map(PathBuf::from)),
             node,
+            has_failed: AtomicBool::new(false),
         });
         let weak = Arc::downgrade(&shared);
         if let Err(error) =
@@ -545,6 +554,11 @@ impl ProjectToolchain {
             limits: self.shared.limits,
             idle: self.shared.idle.clone(),
         }
+    }
+
+    /// Records that a file has no code because of its compiler, and not because of its text.
+    pub(super) fn record_failure(&self) {
+        self.shared.has_failed.store(true, Ordering::SeqCst);
     }
 
     /// Forgets an unresponsive compiler, so that the next lookup considers all candidates again.
