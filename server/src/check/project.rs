@@ -18,13 +18,15 @@ use crate::{
     reported_changes::ReportedChanges,
     reported_findings,
     run_setup::{RunSetup, on_interrupt},
+    trust,
 };
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use bellwether_campaign::{Campaign, Round};
+use bellwether_fork::fork;
 use bellwether_fuzzer::Options;
-use bellwether_report::{Report, check::CheckOutput};
+use bellwether_report::{ProblemKind, Report, check::CheckOutput};
 use bellwether_search::{corpus::store::CorpusStore, tuning::overrides::rule_effort};
-use bellwether_source::compile::{Build, ContractId, Timeouts, Toolchain, cache_folder};
+use bellwether_source::compile::{Build, ContractId, Timeouts, Toolchain, cache_folder, has_compiler_failed};
 use bellwether_world::harness::HarnessKind;
 use std::{
     sync::{Arc, atomic::Ordering},
@@ -59,10 +61,35 @@ pub(super) fn check_all(arguments: &Arguments, subjects: &[Subject]) -> Result<C
         }
         ProjectCheck { arguments, subject, setup: &setup, breakage: Breakage::new(&setup, old) }.run(&mut result)?;
     }
+    let lacked_compiler = has_compiler_failed(&toolchain);
     // A comparison's compiler may still be running.
     toolchain.stop();
     result.report.interrupted = interrupted.load(Ordering::SeqCst);
+    let lacked_node = fork::usage().iter().any(|usage| usage.failure.is_some());
+    // A breakage stands whatever else was left undone, unless the machine may have caused it.
+    result.is_unfinished = result.is_unfinished && !result.has_breakage() || lacked_compiler || lacked_node;
+    if lacked_compiler && !result.has_failed() && !result.report.interrupted {
+        require_compiler(subjects, &result.report)?;
+    }
     Ok(result)
+}
+
+/// A file that lacks its compiler on the base too is only listed as not checked. That is no pass if nothing else ran, or if the
+/// cache could not take the compiler.
+fn require_compiler(subjects: &[Subject], report: &Report) -> Result<()> {
+    let Some(problem) = report.errors.iter().find(|problem| problem.kind == ProblemKind::Compiling) else {
+        return Ok(());
+    };
+    if subjects.iter().any(|subject| trust::cache_warning(&subject.project).is_some()) {
+        bail!(
+            "the edits are not checked, since the cache cannot take a compiler; make it writable: {}",
+            problem.message
+        );
+    }
+    if report.nothing_ran() {
+        bail!("the edits are not checked: {}", problem.message);
+    }
+    Ok(())
 }
 
 struct ProjectCheck<'a> {
@@ -203,7 +230,9 @@ impl ProjectCheck<'_> {
     fn compile_base(&self, campaign: &Campaign, build: &Arc<Build>) -> Result<Option<BaseBuild>> {
         let project = self.subject.project.clone();
         let revision = self.subject.edits.as_ref().map(|edits| edits.base.name.as_str());
-        LayoutBaseline::configured(&project, revision).give_to(campaign, &project, build, self.arguments.search.trust);
+        let mut layouts = LayoutBaseline::configured(&project, revision);
+        layouts.end = self.subject.edits.as_ref().and_then(|edits| edits.base.end.clone());
+        layouts.give_to(campaign, &project, build, self.arguments.search.trust);
         let Some(edits) = &self.subject.edits else { return Ok(None) };
         if project.config.diff_enabled == Some(false) {
             return Ok(None);

@@ -11,21 +11,21 @@ use super::{
 };
 use crate::{
     baseline::LayoutBaseline,
-    lsp::{client::phases::Clock, panics::panic_message, trust::REMEDY},
+    lsp::{client::phases::Clock, trust::REMEDY},
     seed::random_seed,
 };
 use bellwether_campaign::{Campaign, Pool};
 use bellwether_finding::ignore_mistakes;
+use bellwether_fork::panics::contain;
 use bellwether_fuzzer::{Options, Techniques};
 use bellwether_search::corpus::{exchange::Exchange, store::CorpusStore};
 use bellwether_source::{
     compile::{self, Build, Compiler, CompilerEvent, IncrementalCompiler, Timeouts, Toolchain, Unsaved, programs_in},
-    project::{Config, FileRole, Project, ProjectWarning, Run},
+    project::{Config, FileRole, HostReads, Project, ProjectWarning, Run, record_reads_in},
 };
 use bellwether_world::world::{unknown_contracts, unknown_harness_names, unmatched_prefixes};
 use std::{
     collections::{BTreeMap, BTreeSet},
-    panic::{AssertUnwindSafe, catch_unwind},
     path::{Path, PathBuf},
     sync::{
         Arc,
@@ -108,6 +108,7 @@ impl Builder {
             project: None,
             stamps: None,
             recordings: RecordingStamps::default(),
+            reads: None,
         };
         let thread =
             std::thread::Builder::new().name(format!("build-{}", id.0)).spawn(move || builds.work(&receiver))?;
@@ -185,6 +186,8 @@ struct BuildLoop {
     /// The timestamps of the project's files, if the client does not watch them.
     stamps: Option<Stamps>,
     recordings: RecordingStamps,
+    /// The files that tests have read. No watcher knows them, so they are polled. `None` until tests may read any.
+    reads: Option<HostReads>,
 }
 
 impl BuildLoop {
@@ -193,18 +196,16 @@ impl BuildLoop {
         let mut interval = POLL_INTERVAL;
         loop {
             self.is_needed.store(false, Ordering::SeqCst);
-            let has_work = self.stamps.is_some() || self.replans_at.is_some();
+            let has_work = self.stamps.is_some() || self.reads.is_some() || self.replans_at.is_some();
             let first = match orders.recv_timeout(if has_work { interval } else { Duration::MAX }) {
                 Ok(order) => order,
                 Err(RecvTimeoutError::Disconnected) => return None,
                 Err(RecvTimeoutError::Timeout) => {
                     let started = Instant::now();
-                    if self
-                        .stamps
-                        .as_mut()
-                        .zip(self.project.as_deref())
-                        .is_some_and(|(it, project)| it.refresh(project))
-                    {
+                    let inputs = self.stamps.as_mut().zip(self.project.as_deref());
+                    let has_other_inputs = inputs.is_some_and(|(stamps, project)| stamps.refresh(project));
+                    let has_other_data = self.reads.as_mut().is_some_and(HostReads::refresh);
+                    if has_other_inputs || has_other_data {
                         self.events.emit(ProjectEvent::FilesChanged);
                     }
                     interval = POLL_INTERVAL.max(started.elapsed() * POLL_RATIO);
@@ -220,7 +221,7 @@ impl BuildLoop {
                 }
             }
             if let Some(((_, compiler), project)) = self.compiler.as_mut().zip(self.project.as_deref())
-                && let Err(panic) = guarded(|| compiler.draft(project, &unsaved))
+                && let Err(panic) = contain(|| compiler.draft(project, &unsaved))
             {
                 tracing::error!("internal error: compiling unsaved text panicked: {panic}");
                 self.compiler = None;
@@ -239,7 +240,7 @@ impl BuildLoop {
             return;
         };
         let is_needed = self.is_needed.clone();
-        match guarded(|| campaign.replan(Arc::new(move || is_needed.load(Ordering::SeqCst)))) {
+        match contain(|| campaign.replan(Arc::new(move || is_needed.load(Ordering::SeqCst)))) {
             Ok(true) => {
                 self.last = None;
                 self.events.emit(ProjectEvent::Compiler(CompilerEvent::Ready));
@@ -254,10 +255,10 @@ impl BuildLoop {
         while let Some(order) = self.next_order(orders) {
             let generation = order.generation;
             let (started, was_superseded) = (Instant::now(), self.superseded);
-            let outcome = guarded(|| self.compile(&order)).unwrap_or_else(|panic| {
+            let outcome = contain(|| self.compile(&order)).unwrap_or_else(|panic| {
                 // The compiler's state may be inconsistent.
                 self.compiler = None;
-                Err(BuildFailure::Panic(panic))
+                Err(BuildFailure::Panic(panic.to_string()))
             });
             let rebase = outcome.as_ref().ok().filter(|success| success.rebases).and_then(|success| {
                 let Compiled { build, project, .. } = &success.compiled;
@@ -284,7 +285,7 @@ impl BuildLoop {
                     may_stop && stale.load(Ordering::SeqCst) && started.elapsed() > STALE_REBASE_GRACE
                 });
                 let rebase = || campaign.rebase_until(&build, &project.config, generation, stop.clone());
-                let turned = guarded(|| {
+                let turned = contain(|| {
                     let has_turned = tracing::trace_span!(target: "phase", "plan").in_scope(rebase);
                     has_turned.then(|| (started.elapsed(), Box::new(Measured::of(&campaign))))
                 });
@@ -325,6 +326,11 @@ impl BuildLoop {
         .map_err(BuildFailure::Project)?;
         let held_back = if order.trusted { Vec::new() } else { self.distrust(&mut project) };
         project.configure(order.settings.user.clone());
+        if order.trusted {
+            let reads = self.reads.get_or_insert_default();
+            reads.refresh();
+            record_reads_in(&mut project, reads);
+        }
 
         self.stamps = (!order.settings.watches_files).then(|| Stamps::of(&project));
         let unsaved = if project.config.run == Some(Run::OnType) { order.unsaved.clone() } else { Unsaved::new() };
@@ -548,11 +554,6 @@ fn mistaken_ignores(project: &Project, build: &Build) -> Vec<ProjectWarning> {
     });
     let is_own = |file: &Path| project.role(file) != FileRole::Dependency;
     warnings.filter(|warning| warning.file.as_deref().is_some_and(is_own)).collect()
-}
-
-/// Runs a function; returns the message of its panic, if it panics.
-fn guarded<T>(run: impl FnOnce() -> T) -> Result<T, String> {
-    catch_unwind(AssertUnwindSafe(run)).map_err(|panic| panic_message(panic.as_ref()))
 }
 
 fn half_of_the_cores() -> usize {

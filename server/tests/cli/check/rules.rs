@@ -116,3 +116,18 @@ fn an_edit_that_clears_a_finding_breaks_no_rule_that_the_bug_kept() {
         assert_says(check(&repository, ""), code, &[said]);
     }
 }
+
+#[test]
+#[ignore = "a long search"]
+fn the_rules_of_every_edited_contract_are_learned() {
+    let repository = Repository::of(&[]);
+    let files = Vec::from_iter((0..7).map(|number| format!("src/Bank{number}.sol")));
+    for (number, file) in files.iter().enumerate() {
+        repository.write(file, &BANK.replace("Bank", &format!("Bank{number}")));
+    }
+    repository.commit("");
+    // The last one is beyond the first batch.
+    files[..6].iter().for_each(|file| repository.edit(file, DEBIT, "total = total - amount;"));
+    repository.edit(&files[6], DEBIT, "");
+    assert_says(check(&repository, ""), 1, &["breaks `sum(held) == total`", "src/Bank6.sol"]);
+}
