@@ -120,7 +120,6 @@ pub(super) struct BrokenRule {
 
 impl Change {
     /// Whether it breaks a rule or opens access, and no comment accepts that. An asset gain may be what the edit is for.
-    #[doc(hidden)]
     pub fn fails_check(&self) -> bool {
         self.kind <= ChangeKind::AccessOpened && self.level <= Level::Warning
     }
@@ -131,19 +130,16 @@ impl Change {
     }
 
     /// The words before its message in a summary. A broken rule needs none.
-    #[doc(hidden)]
     pub fn prefix(&self) -> &'static str {
         if self.rule.is_some() { "" } else { "behaviour changed: " }
     }
 
     /// The broken rule as an annotation on the contract of the [`harness`](Self::harness), if one can state it.
-    #[doc(hidden)]
     pub fn annotation(&self) -> Option<&str> {
         self.rule.as_ref()?.annotation.as_deref()
     }
 
     /// Whether the example calls the function itself, and no test.
-    #[doc(hidden)]
     pub fn is_direct(&self) -> bool {
         !self.is_indirect
     }
@@ -186,7 +182,6 @@ impl Change {
     }
 
     /// The reason why no test can tell the two versions apart, if there is one.
-    #[doc(hidden)]
     pub fn why_no_test(&self) -> Option<&'static str> {
         if self.is_indirect {
             Some("an existing test shows this change; add the assertion there")

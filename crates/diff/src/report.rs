@@ -114,7 +114,6 @@ impl EditReport {
     }
 
     /// Whether a compared call has run this line of the edit's file, and the edit changes it.
-    #[doc(hidden)]
     pub fn has_reached(&self, line: u32) -> bool {
         self.sequences > 0 && self.edit.lines.contains(&line) && !self.unreached.contains(&line)
     }

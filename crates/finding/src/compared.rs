@@ -111,7 +111,6 @@ pub enum Compared {
 impl Compared {
     /// The operands of a branch's condition. `None` if it is not a single comparison, or if the branch compared other
     /// values.
-    #[doc(hidden)]
     pub fn of_branch(harness: &Harness, condition: SourceRange, branch: &Branch, holds: bool) -> Option<Self> {
         let words = operands(&harness.build, condition, branch.operator, [branch.left, branch.right], holds)?;
         let contract = harness.build.contract(harness.programs.get(branch.program).contract);

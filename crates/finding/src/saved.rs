@@ -312,7 +312,6 @@ impl Saved {
     }
 
     /// Whether a finding has the same deployments and calls, with the same results.
-    #[doc(hidden)]
     pub fn has_sequence_of(&self, finding: &Finding) -> bool {
         finding.to_json(&self.project)["sequence"] == self.sequence
     }

@@ -115,7 +115,6 @@ impl StoryStep {
 
 impl Story {
     /// The steps, with each loop as one.
-    #[doc(hidden)]
     pub fn folded(&self) -> Vec<StoryStep> {
         let step = |of: Loop| match &self.steps[of.range()] {
             [only] => only.clone(),
@@ -150,7 +149,6 @@ impl Story {
     }
 
     /// Like `to_markdown`, with each call linked to the URL that `link` returns.
-    #[doc(hidden)]
     pub fn to_linked_markdown(&self, link: impl Fn(&StoryStep) -> Option<String>) -> String {
         let mut text = String::new();
         for (number, step) in self.folded().iter().enumerate() {

@@ -96,10 +96,6 @@ pub struct Targets {
     of_annotations: Option<Box<Self>>,
 }
 
-// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
-impl std::panic::UnwindSafe for Targets {}
-impl std::panic::RefUnwindSafe for Targets {}
-
 impl Targets {
     /// The targets of a first build: failing assertions and panics first, then all lines. A large world leaves out some
     /// dependencies, which have sessions of their own.

@@ -80,7 +80,6 @@ struct Reached {
 impl FileCoverage {
     /// The coverage of a project's own files. Any of the selected `contracts` that the campaign did not run, or all
     /// without a campaign, count as uncovered.
-    #[doc(hidden)]
     pub fn of_project(
         name: &str,
         project: &Project,

@@ -104,7 +104,6 @@ impl Ast {
         Self::of(Tree::new(&SyntaxTree::of_json(json)))
     }
 
-    #[doc(hidden)]
     pub fn of(tree: Tree<'_>) -> Self {
         let mut ast = Self {
             addresses: AddressFlow::of(tree),
@@ -159,7 +158,6 @@ impl Ast {
     }
 
     /// The writes through local storage pointers that Solidity code has not assigned.
-    #[doc(hidden)]
     pub fn uninitialized_writes(&self) -> impl Iterator<Item = Span> {
         self.nodes
             .iter()

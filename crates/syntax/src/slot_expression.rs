@@ -111,7 +111,6 @@ impl SlotExpression {
     }
 
     /// Reads a Solidity expression. `local` resolves local variables.
-    #[doc(hidden)]
     pub fn of_solidity(node: Tree<'_>, local: &dyn Fn(&str) -> Option<Self>) -> Self {
         Self::read_solidity(node, local, 0).unwrap_or(Self::Unknown)
     }

@@ -46,7 +46,6 @@ impl Span {
     }
 
     /// Whether both have a byte in common.
-    #[doc(hidden)]
     pub const fn overlaps(self, other: Span) -> bool {
         self.start < other.end && other.start < self.end
     }
@@ -71,7 +70,6 @@ impl LineIndex {
     }
 
     /// The lines of a text without their ends: [`str::lines`] for all three line ends.
-    #[doc(hidden)]
     pub fn split(mut text: &str) -> impl Iterator<Item = &str> {
         std::iter::from_fn(move || {
             let (line, rest) = text.split_at(text.find(['\n', '\r']).unwrap_or(text.len()));

@@ -176,7 +176,6 @@ impl Lookahead {
     /// A variant for guiding the search. It ignores reentrancy, which would put a target just ahead of every token
     /// transfer. Distances are known only in programs with targets, and their external calls are assumed to reach no
     /// target. The distances are not proofs. Large programs get a coarse graph, which proves fewer blocks unreachable.
-    #[doc(hidden)]
     pub fn direct(self) -> Self {
         Self { is_direct: true, ..self }
     }
@@ -194,13 +193,11 @@ impl Lookahead {
     }
 
     /// The blocks visited so far. A cached graph counts in full, so that the number does not depend on other sessions.
-    #[doc(hidden)]
     pub fn cost(&self) -> u64 {
         self.work.visits + self.graphs.iter().flatten().map(|graph| u64::from(graph.visits)).sum::<u64>()
     }
 
     /// Builds a program's graph ahead of the queries. Returns false if `stop` ended that.
-    #[doc(hidden)]
     pub fn build_graph(&mut self, program: ProgramId, stop: &dyn Fn() -> bool) -> bool {
         let (code, graph) = (self.programs.get(program), &mut self.graphs[program.0 as usize]);
         if graph.is_none() {
@@ -212,7 +209,6 @@ impl Lookahead {
     }
 
     /// Whether a program has a target block.
-    #[doc(hidden)]
     pub fn has_targets_in(&self, program: ProgramId) -> bool {
         self.targets.programs().any(|(holder, _)| holder == program)
     }
@@ -239,13 +235,11 @@ impl Lookahead {
     }
 
     /// The blocks reachable from `block` that may send ether. `None` if a jump target is unknown.
-    #[doc(hidden)]
     pub fn ether_senders(&mut self, program: ProgramId, block: BlockId) -> Option<Vec<BlockId>> {
         self.graph(program).leaving(block, Beyond::Ether)
     }
 
     /// The blocks reachable from `block` that may move tokens. `None` if a jump target is unknown.
-    #[doc(hidden)]
     pub fn token_senders(&mut self, program: ProgramId, block: BlockId) -> Option<Vec<BlockId>> {
         self.graph(program).leaving(block, Beyond::Tokens)
     }

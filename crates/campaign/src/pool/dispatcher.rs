@@ -25,10 +25,6 @@ pub(crate) struct Dispatcher {
     changed: Condvar,
 }
 
-// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
-impl std::panic::UnwindSafe for Dispatcher {}
-impl std::panic::RefUnwindSafe for Dispatcher {}
-
 #[derive(Default)]
 pub(crate) struct State {
     members: BTreeMap<MemberId, Member>,

@@ -18,10 +18,6 @@ pub struct Pool {
     background: bool,
 }
 
-// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
-impl std::panic::UnwindSafe for Pool {}
-impl std::panic::RefUnwindSafe for Pool {}
-
 impl std::fmt::Debug for Pool {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Pool").field("background", &self.background).finish_non_exhaustive()

@@ -202,7 +202,6 @@ impl ContractTypes {
     }
 
     /// The type with the most functions.
-    #[doc(hidden)]
     pub fn largest(&self, types: &BTreeSet<String>) -> Option<String> {
         let size = |name: &str| {
             self.named(name).iter().map(|id| self.selectors[id.0 as usize].len()).max().unwrap_or_default()
@@ -212,7 +211,6 @@ impl ContractTypes {
     }
 
     /// A source and its transitive imports.
-    #[doc(hidden)]
     pub fn closure(&self, build: &Build, source: SourceId) -> Arc<[SourceId]> {
         self.closures.get(source, |source| build.nearest_imports(*source).into())
     }

@@ -7,10 +7,6 @@ use std::{collections::HashMap, hash::Hash};
 #[derive(Debug)]
 pub(super) struct Memo<K, V>(Mutex<HashMap<K, V>>);
 
-// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
-impl<K, V> std::panic::UnwindSafe for Memo<K, V> {}
-impl<K, V> std::panic::RefUnwindSafe for Memo<K, V> {}
-
 impl<K, V> Default for Memo<K, V> {
     fn default() -> Self {
         Self(Mutex::default())

@@ -35,7 +35,6 @@ pub struct FunctionOutline {
 impl FunctionOutline {
     /// Whether a run that `entered` these blocks executed the function. The optimizer shares blocks between functions,
     /// so only the entry block counts or, if the function was inlined, a block of its body.
-    #[doc(hidden)]
     pub fn ran(&self, program: &Program, entered: impl Fn(BlockId) -> bool) -> bool {
         let mut entries = self.blocks.iter().filter(|block| program.function_entries().contains(block)).peekable();
         if entries.peek().is_some() {

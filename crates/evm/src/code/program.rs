@@ -117,7 +117,6 @@ impl Program {
 
     /// The analysis of this type, computed once for all builds that share the program. It may read only the program's
     /// contract and the sources that the program maps to.
-    #[doc(hidden)]
     pub fn analysis<T: Any + Send + Sync>(&self, compute: impl FnOnce() -> T) -> Arc<T> {
         let kept = self.analyses.get(TypeId::of::<T>(), |_| Arc::new(compute()));
         kept.downcast().expect("an analysis is kept under its own type")
@@ -166,7 +165,6 @@ impl Program {
     }
 
     /// Whether a function may fail in every call. Caches the analysis `compute` for all builds that share the program.
-    #[doc(hidden)]
     pub fn may_always_fail(&self, selector: [u8; 4], compute: impl FnOnce() -> bool) -> bool {
         self.failing_functions.get(selector, |_| compute())
     }

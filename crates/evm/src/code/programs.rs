@@ -131,7 +131,6 @@ impl Programs {
     }
 
     /// The byte of storage that holds the `failed` variable of an early ds-test, if a contract has one.
-    #[doc(hidden)]
     pub fn failure_flag(&self, build: &Build, contract: ContractId) -> Option<usize> {
         *self.failure_flags[contract.0 as usize].get_or_init(|| {
             let layout = self.layout(build, contract)?;
@@ -141,7 +140,6 @@ impl Programs {
         })
     }
 
-    #[doc(hidden)]
     pub fn annotations(&self) -> &Annotations {
         &self.annotations
     }
@@ -194,7 +192,6 @@ impl Programs {
     }
 
     /// The real init code, if `init_code` begins with the stub of a linked test.
-    #[doc(hidden)]
     pub fn expand_stub(&self, init_code: &[u8]) -> Option<Bytes> {
         let stub = Stub::read(init_code)?;
         let program = self.get(self.named_by(stub)?);
@@ -236,7 +233,6 @@ impl Programs {
     }
 
     /// The blocks after a block that may send ether, or else tokens. `compute` runs on the first request.
-    #[doc(hidden)]
     pub fn sending_blocks(
         &self,
         (id, block): (ProgramId, BlockId),

@@ -9,7 +9,6 @@ struct PushedSelectors(BTreeSet<u32>);
 
 impl Program {
     /// Whether a selector is among the constants of the code.
-    #[doc(hidden)]
     pub fn pushes_selector(&self, selector: [u8; 4]) -> bool {
         let pushed = self.analysis(|| {
             let constants = self.constants().iter().copied();

@@ -20,7 +20,6 @@ impl Program {
     /// The JUMPIs that count for branch coverage, in order: `if`, loops, `? :`, `&&`, `||`, `try`, `require` and
     /// `assert`. Compiler-generated checks on calls, indices and parameters are excluded, although they have source
     /// ranges too.
-    #[doc(hidden)]
     pub fn source_jumps(&self, build: &Build) -> &[u32] {
         self.source_jumps.get_or_init(|| {
             let sources: BTreeSet<SourceId> = self.written_branches().map(|(_, (source, _))| source).collect();
@@ -51,7 +50,6 @@ impl Program {
 
     /// The number of covered outcomes and of all outcomes of the source branches at `jumps`. The compiler copies the
     /// branches of modifiers and inlined functions; an outcome counts once, and is covered if any copy took it.
-    #[doc(hidden)]
     pub fn covered_outcomes(&self, build: &Build, jumps: &[u32], has_edge: impl Fn(u32, bool) -> bool) -> (u32, u32) {
         let branches = self.branch_copies.get_or_init(|| self.find_copies(build));
         let (mut covered, mut known) = (0, 0);
@@ -89,7 +87,6 @@ impl Program {
     }
 
     /// The byte offsets of the JUMPIs with a source range, in order.
-    #[doc(hidden)]
     pub fn written_jumps(&self) -> impl Iterator<Item = u32> {
         let find = || self.conditions.branches.keys().copied().filter(|pc| self.is_written_jump(*pc)).collect();
         self.written_jumps.get_or_init(find).iter().copied()

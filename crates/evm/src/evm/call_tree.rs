@@ -99,19 +99,15 @@ pub struct Constructor {
 #[derive(Debug, Default)]
 pub struct CallTree {
     nodes: Vec<CallNode>,
-    #[doc(hidden)]
     pub constructors: Vec<Constructor>,
     /// The events with their call indices, in order; empty unless `keeps_events`.
     events: Vec<(usize, CallEvent)>,
     keeps_events: bool,
     /// The revert data of the last failed `vm.assert*`. Recorded even if all instruments are off.
-    #[doc(hidden)]
     pub failed_assertion: Option<Bytes>,
     /// The contracts, as `FILE:NAME`, whose upgrade validation this transaction or an earlier one skipped.
-    #[doc(hidden)]
     pub unvalidated: Option<Arc<BTreeSet<String>>>,
     /// Whether this transaction skipped one.
-    #[doc(hidden)]
     pub skips_validation: bool,
     accesses: usize,
     logs: usize,

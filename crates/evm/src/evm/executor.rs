@@ -197,25 +197,21 @@ impl Executor {
     }
 
     /// The calls kept since [`Executor::start_tape`].
-    #[doc(hidden)]
     pub fn finish_tape(&mut self) -> Vec<(Snapshot, Call)> {
         self.tape.take().unwrap_or_default()
     }
 
     /// Records the blocks that calls enter from now on.
-    #[doc(hidden)]
     pub fn record_entered(&mut self) {
         self.entered = Some(BlockSet::default());
     }
 
     /// The blocks that were entered since [`Executor::record_entered`].
-    #[doc(hidden)]
     pub fn take_entered(&mut self) -> BlockSet {
         self.entered.take().unwrap_or_default()
     }
 
     /// Runs `call` on `state` without modifying it. A scripted account keeps its code in the resulting state.
-    #[doc(hidden)]
     pub fn execute(&mut self, state: &Snapshot, call: &Call) -> Outcome {
         let gas = state.chain().map_or(self.call_gas, |chain| chain.call_gas);
         let outcome = self.run_with_gas(state, call, gas);
@@ -231,14 +227,12 @@ impl Executor {
     }
 
     /// Whether the last call may end differently with more gas than `limit`.
-    #[doc(hidden)]
     pub fn lacks_gas(&self, outcome: &Outcome, limit: u64) -> bool {
         let is_burnt = |kind| matches!(kind, FailureKind::Invalid | FailureKind::WildJump { .. });
         outcome.gas > limit / 4 * 3 && !self.observation().failures.iter().any(|failure| is_burnt(failure.kind))
     }
 
     /// Runs a call with symbolic tracing by `shadow`.
-    #[doc(hidden)]
     pub fn trace(&mut self, state: &Snapshot, call: &Call, shadow: Box<Shadow>) -> Box<Shadow> {
         self.evm.shadow = Some(shadow);
         self.execute(state, call);
@@ -246,20 +240,17 @@ impl Executor {
     }
 
     /// The signatures that replaced the placeholders of the last call.
-    #[doc(hidden)]
     pub fn signatures(&self) -> &[Signature] {
         &self.evm.signatures.made
     }
 
     /// Whether the last call used `ecrecover`.
-    #[doc(hidden)]
     pub fn recovered(&self) -> bool {
         self.evm.signatures.recovers
     }
 
     /// Runs a call with this gas limit. A call with signature placeholders runs twice: first to capture the digests,
     /// then with real signatures.
-    #[doc(hidden)]
     pub fn run_with_gas(&mut self, state: &Snapshot, call: &Call, gas: u64) -> Outcome {
         if let Some(limit) = call.gas_limit {
             return self.run_with_chosen_limit(state, &Call { gas_limit: None, ..call.clone() }, limit.min(gas));

@@ -22,16 +22,12 @@ pub enum Expression {
 
 #[derive(Debug, Clone, Copy)]
 pub struct Node {
-    #[doc(hidden)]
     pub expression: Expression,
     /// Its value in the traced run.
-    #[doc(hidden)]
     pub value: U256,
     /// An upper bound on the bit length of its values.
-    #[doc(hidden)]
     pub bits: usize,
     /// Whether it is computed from an input by modelled opcodes.
-    #[doc(hidden)]
     pub is_solvable: bool,
 }
 
@@ -61,15 +57,11 @@ pub struct Dependencies {
 /// A node that must be nonzero, or zero, for a run to stay on its path.
 #[derive(Debug, Clone, Copy)]
 pub struct Condition {
-    #[doc(hidden)]
     pub node: NodeId,
-    #[doc(hidden)]
     pub holds: bool,
     /// The index of the corresponding branch in the last transaction, if any.
-    #[doc(hidden)]
     pub branch: Option<usize>,
     /// Whether it only keeps a mapping key at its value, and is no check of the code.
-    #[doc(hidden)]
     pub is_pin: bool,
 }
 

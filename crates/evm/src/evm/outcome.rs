@@ -47,13 +47,11 @@ impl Outcome {
     }
 
     /// Whether the call needed unavailable fork state. If so, the output is the reason.
-    #[doc(hidden)]
     pub fn is_void(&self) -> bool {
         self.status == Status::Refused && !self.output.is_empty()
     }
 
     /// Whether a test skipped itself.
-    #[doc(hidden)]
     pub fn is_skipped(&self) -> bool {
         self.status == Status::Revert && self.output.starts_with(SKIP)
     }
@@ -77,7 +75,6 @@ impl Outcome {
     }
 
     /// The outcome of a failed call.
-    #[doc(hidden)]
     pub fn failed(status: Status, output: Bytes, gas: u64) -> Self {
         Self { status, output, created: None, gas, logs: Vec::new() }
     }
@@ -94,7 +91,6 @@ impl Outcome {
 
     /// Whether it is the revert of a cheatcode that cannot do its work. Forge starts that message with the cheatcode's name,
     /// unlike the message of an assertion or of an unmet expectation.
-    #[doc(hidden)]
     pub fn is_cheatcode_error(&self) -> bool {
         let Some((&CHEATCODE_ERROR | &ERROR, arguments)) = self.output.split_first_chunk() else { return false };
         self.status == Status::Revert && arguments.get(64..).is_some_and(|message| message.starts_with(b"vm."))

@@ -109,13 +109,11 @@ impl Snapshot {
     }
 
     /// The accounts that have code.
-    #[doc(hidden)]
     pub fn contracts(&self) -> impl Iterator<Item = Address> {
         self.accounts.iter().filter(|(_, account)| !account.info.is_empty_code_hash()).map(|(address, _)| *address)
     }
 
     /// The accounts without code that have sent a transaction, in order.
-    #[doc(hidden)]
     pub fn deployers(&self) -> impl Iterator<Item = Address> {
         let used = self.accounts.iter().filter(|(_, it)| it.info.is_empty_code_hash() && it.info.nonce > 0);
         std::collections::BTreeSet::from_iter(used.map(|(address, _)| *address)).into_iter()
@@ -138,7 +136,6 @@ impl Snapshot {
         })
     }
 
-    #[doc(hidden)]
     pub fn nonce(&self, address: Address) -> u64 {
         self.read(address, |info| info.nonce).unwrap_or(0)
     }
@@ -206,7 +203,6 @@ impl Snapshot {
     }
 
     /// The one-word keys of a mapping's stored entries whose paths are known.
-    #[doc(hidden)]
     pub fn mapping_keys(&self, address: Address, mapping: U256) -> impl Iterator<Item = U256> {
         let slots = self.storage_of(address).map(|(slot, _)| slot).chain(self.zeroed(address));
         let steps = slots.filter_map(|slot| self.mapping_path(slot)).flat_map(|path| path.iter());
@@ -258,7 +254,6 @@ impl Snapshot {
     }
 
     /// The accounts that may differ in a later state, in order.
-    #[doc(hidden)]
     pub fn touched(&self, later: &Self) -> std::collections::BTreeSet<Address> {
         let is_shared = |address: &Address| {
             self.accounts
@@ -353,7 +348,6 @@ impl Snapshot {
     }
 
     /// The state that forge's tests begin in under these settings.
-    #[doc(hidden)]
     pub fn for_tests_on(chain: Arc<ChainConfig>) -> Self {
         let balance = chain.initial_balance;
         Self::empty(Moment::new(1, 1))
@@ -369,7 +363,6 @@ impl Snapshot {
     /// Applies chain settings, including the initial block environment. They hold for all transactions on this state
     /// and its successors.
     #[must_use]
-    #[doc(hidden)]
     pub fn with_chain(self, chain: Arc<ChainConfig>) -> Self {
         let ChainConfig { timestamp, number, prevrandao, base_fee, coinbase, chain_id, .. } = *chain;
         Self {
@@ -382,13 +375,11 @@ impl Snapshot {
 
     /// Replaces `block.chainid`.
     #[must_use]
-    #[doc(hidden)]
     pub fn with_chain_id(self, chain_id: u64) -> Self {
         Self { chain_id, ..self }
     }
 
     /// The same state, in which each call of a test is a transaction of its own.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_isolation(self) -> Self {
         let chain = self.chain.as_deref().map(|chain| Arc::new(ChainConfig { isolate: true, ..chain.clone() }));
@@ -396,19 +387,16 @@ impl Snapshot {
     }
 
     /// `block.chainid`, unless a cheatcode has changed it.
-    #[doc(hidden)]
     pub fn chain_id(&self) -> u64 {
         self.chain_id
     }
 
     /// The chain settings, if a configuration gives any.
-    #[doc(hidden)]
     pub fn chain(&self) -> Option<&Arc<ChainConfig>> {
         self.chain.as_ref()
     }
 
     /// Where a test contract is deployed on this chain.
-    #[doc(hidden)]
     pub fn test_address(&self) -> Address {
         self.chain_or_forge().test_address
     }
@@ -429,7 +417,6 @@ impl Snapshot {
     }
 
     /// The cheatcode that ends a prank or a broadcast which a test function or `setUp()` left open.
-    #[doc(hidden)]
     pub fn stop_cheatcode(&self) -> Option<&'static str> {
         let cheats = self.cheats.as_ref()?;
         cheats.pranks.at(1).map(|_| "stopPrank").or(cheats.broadcast.map(|_| "stopBroadcast"))

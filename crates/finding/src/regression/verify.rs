@@ -63,7 +63,6 @@ pub enum VerifyError {
 
 impl VerifyError {
     /// What is wrong with the test, and the remedy.
-    #[doc(hidden)]
     pub fn reason(&self) -> String {
         match self {
             Self::Compile(error) => {

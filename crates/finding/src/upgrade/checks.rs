@@ -35,10 +35,6 @@ pub struct LayoutChecks {
     needs_initializing: Mutex<BTreeMap<Key, bool>>,
 }
 
-// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
-impl std::panic::UnwindSafe for LayoutChecks {}
-impl std::panic::RefUnwindSafe for LayoutChecks {}
-
 impl LayoutChecks {
     /// The label of a skipped comparison.
     pub const NOT_COMPARED: &str = base::NOT_COMPARED;

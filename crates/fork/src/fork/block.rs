@@ -16,7 +16,6 @@ use revm::{bytecode::Bytecode, state::AccountInfo};
 use serde_json::{Value, json};
 use std::{
     fmt,
-    panic::RefUnwindSafe,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -33,10 +32,6 @@ pub struct RemoteBlock {
     hashes: DashMap<u64, B256>,
     backing: Backing,
 }
-
-/// Public types that hold a snapshot must stay unwind safe. The maps only gain whole entries, so a panic leaves them
-/// valid.
-impl RefUnwindSafe for RemoteBlock {}
 
 /// The source of state that is not in memory.
 pub(super) enum Backing {

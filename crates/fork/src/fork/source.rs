@@ -20,7 +20,6 @@ use serde_json::{Value, json};
 use std::{
     collections::BTreeMap,
     fmt::{self, Write},
-    panic::RefUnwindSafe,
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -42,9 +41,6 @@ pub struct Source {
     forge_cache: Option<PathBuf>,
     blocks: Mutex<BTreeMap<u64, Arc<RemoteBlock>>>,
 }
-
-/// Unwind safe for the same reason as [`RemoteBlock`].
-impl RefUnwindSafe for Source {}
 
 /// This process's usage of one node or state file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -119,7 +115,6 @@ impl Source {
     }
 
     /// The block with this number, or the latest. `likely_chain` helps to find it in forge's cache while the node is down.
-    #[doc(hidden)]
     pub fn block(&self, number: Option<u64>, likely_chain: Option<u64>) -> Result<Arc<RemoteBlock>, Missing> {
         let number = match (number, &self.replies) {
             (Some(number), _) => number,
@@ -134,17 +129,14 @@ impl Source {
     }
 
     /// Sends a read-only RPC request.
-    #[doc(hidden)]
     pub fn request<T: DeserializeOwned>(&self, method: &'static str, params: Value) -> Result<T, Missing> {
         Ok(self.replies()?.get(method, params)?.0)
     }
 
-    #[doc(hidden)]
     pub fn header(&self, number: u64) -> Result<Header, Missing> {
         Ok(self.replies()?.header(number)?.0)
     }
 
-    #[doc(hidden)]
     pub fn full_block(&self, number: u64) -> Result<FullBlock, Missing> {
         self.request(GET_BLOCK, json!([U64::from(number), true]))
     }
@@ -198,7 +190,6 @@ impl Source {
         Ok(RemoteBlock::new(chain_id, number, header, Backing::Node(Arc::new(upstream)), entries))
     }
 
-    #[doc(hidden)]
     pub fn usage(&self) -> Usage {
         let mut summary = format!("fork of {}", self.name);
         let blocks = Vec::from_iter(self.blocks.lock().values().cloned());

@@ -483,7 +483,6 @@ impl Session {
     }
 
     /// Records the name of the test code that inherits the contract and is fuzzed in its place.
-    #[doc(hidden)]
     pub fn set_subclass(&self, name: String) {
         self.subclass.get_or_init(|| name);
     }

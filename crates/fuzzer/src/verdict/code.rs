@@ -92,7 +92,6 @@ impl ContractSurvey {
     }
 
     /// Whether the contract is test code that a `setUp()` deploys in place of a production contract.
-    #[doc(hidden)]
     pub fn is_deployed_subclass(&self) -> bool {
         let mut sessions = self.sessions.iter().filter_map(Weak::upgrade);
         sessions.any(|session| is_deployed_subclass(&session.harness, &self.products))

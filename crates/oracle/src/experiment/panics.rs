@@ -26,10 +26,6 @@ type Function = (ProgramId, [u8; 4]);
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Proofs(Arc<Mutex<BTreeMap<Function, Option<Proof>>>>);
 
-// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
-impl std::panic::UnwindSafe for Proofs {}
-impl std::panic::RefUnwindSafe for Proofs {}
-
 /// The paths of a function, none of which succeeds.
 #[derive(Debug)]
 struct Proof {

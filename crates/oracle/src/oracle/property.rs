@@ -147,13 +147,11 @@ const REVERTS: &str = "call can revert, which breaks every invariant by `fail_on
 
 impl Violation {
     /// Whether the violation is a handler's revert under `fail_on_revert`.
-    #[doc(hidden)]
     pub fn breaks_every_invariant(&self) -> bool {
         self.cause == Cause::Other(REVERTS)
     }
 
     /// Whether the violation is an assertion that only sets `failed`, so that forge lets the test pass.
-    #[doc(hidden)]
     pub fn is_ignored_by_forge(&self) -> bool {
         self.cause == Cause::Other(IGNORED)
     }

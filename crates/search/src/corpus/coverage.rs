@@ -128,7 +128,6 @@ impl Coverage {
     }
 
     /// Another handle to the same coverage.
-    #[doc(hidden)]
     pub fn shared(&self) -> Self {
         Self {
             programs: self.programs.clone(),
@@ -140,7 +139,6 @@ impl Coverage {
     }
 
     /// The coverage for the next build, which runs the same code. Both builds share the bit sets.
-    #[doc(hidden)]
     pub fn migrate_to(&self, programs: Arc<Programs>) -> Self {
         let reached = self.reached.for_programs(programs.len());
         let (edge_pairs, earlier, meter) = (self.edge_pairs.clone(), self.earlier.clone(), self.meter.clone());
@@ -149,7 +147,6 @@ impl Coverage {
 
     /// Adds the coverage of an earlier build, where the deployed code of the contract is still the same.
     #[must_use]
-    #[doc(hidden)]
     pub fn with_earlier(self, contract: ContractId, before: &Self, change: &CodeChange) -> Self {
         let (id, program) = self.runtime(contract);
         let earlier = Reached::nothing(program);
@@ -179,7 +176,6 @@ impl Coverage {
     }
 
     /// Adds the coverage of a transaction; true if any of it is new.
-    #[doc(hidden)]
     pub fn add(&self, observation: &Observation) -> bool {
         let mut is_new = false;
         // A light run leaves out the edges that it takes again.
@@ -212,7 +208,6 @@ impl Coverage {
     }
 
     /// Whether a transaction reached uncovered code.
-    #[doc(hidden)]
     pub fn would_grow(&self, observation: &Observation) -> bool {
         let is_new = |branch: &Branch| !self.has_edge(branch.program, branch.pc, branch.taken);
         observation.branches.iter().any(is_new)
@@ -290,7 +285,6 @@ impl<'a> ReachedBy<'a> {
     }
 
     /// Whether an edge was taken in a session of a contract.
-    #[doc(hidden)]
     pub fn has_edge(&self, contract: ContractId, program: ProgramId, pc: u32, taken: bool) -> bool {
         self.ever(contract, program).any(|reached| reached.has_edge(pc, taken))
     }

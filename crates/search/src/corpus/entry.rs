@@ -35,10 +35,6 @@ pub struct Entry {
     pub(crate) charge: MemoryCharge,
 }
 
-// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
-impl std::panic::UnwindSafe for Entry {}
-impl std::panic::RefUnwindSafe for Entry {}
-
 /// The path of a transaction, as the corpus compares it.
 #[derive(Debug)]
 pub struct PathInfo {

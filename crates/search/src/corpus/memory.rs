@@ -34,18 +34,15 @@ impl MemoryAccount {
         self.kept.load(Ordering::Relaxed) + self.fixed.load(Ordering::Relaxed)
     }
 
-    #[doc(hidden)]
     pub fn set_bound(&self, bytes: u64) {
         self.bound.store(bytes.max(LEAST), Ordering::Relaxed);
     }
 
-    #[doc(hidden)]
     pub fn is_over(&self) -> bool {
         self.bytes() > self.bound.load(Ordering::Relaxed)
     }
 
     /// The bytes left for everything that is not fixed.
-    #[doc(hidden)]
     pub fn room(&self) -> u64 {
         self.bound.load(Ordering::Relaxed).saturating_sub(self.fixed.load(Ordering::Relaxed))
     }
@@ -56,7 +53,6 @@ impl MemoryAccount {
     }
 
     /// Charges fixed bytes, unless fixed bytes already take half of the bound.
-    #[doc(hidden)]
     pub fn charge_fixed_if_light(&self, bytes: u64) -> bool {
         let light = self.fixed.load(Ordering::Relaxed) < self.bound.load(Ordering::Relaxed) / 2;
         if light {
@@ -77,7 +73,6 @@ impl MemoryAccount {
     }
 
     /// Charges bytes for as long as the returned charge lives.
-    #[doc(hidden)]
     pub fn charge(self: &Arc<Self>, bytes: u64) -> MemoryCharge {
         self.kept.fetch_add(bytes, Ordering::Relaxed);
         MemoryCharge { bytes, meter: self.clone() }
@@ -92,7 +87,6 @@ pub struct MemoryCharge {
 }
 
 impl MemoryCharge {
-    #[doc(hidden)]
     pub fn bytes(&self) -> u64 {
         self.bytes
     }

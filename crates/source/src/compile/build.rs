@@ -72,7 +72,6 @@ pub(super) trait MoreContracts: Send + Sync {
 }
 
 /// Something that is known about the setup of a test contract.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SetupFact {
     /// It fails in a cheatcode, as for a missing endpoint. That does not depend on the build.
@@ -122,7 +121,6 @@ impl Build {
     }
 
     /// The custom error with this selector, of any contract.
-    #[doc(hidden)]
     pub fn error(&self, selector: [u8; 4]) -> Option<&alloy_json_abi::Error> {
         let positions = self.derived("error positions", || Arc::new(self.error_positions()));
         let (contract, position) = *positions.get(&selector)?;
@@ -229,13 +227,11 @@ pub struct Source {
 
 impl Source {
     /// Whether it holds regression tests that Bellwether wrote.
-    #[doc(hidden)]
     pub fn is_generated_test(&self) -> bool {
         self.name.ends_with(".bellwether.t.sol")
     }
 
     /// The first occurrence of an identifier in a range, outside of comments and strings. Empty if there is none.
-    #[doc(hidden)]
     pub fn name_in(&self, range: Span, name: &str) -> Span {
         let start = find_word(range.text(&self.text), name).map(|offset| range.start + offset as u32);
         start.map_or(Span::default(), |start| Span::new(start, start + name.len() as u32))
@@ -320,7 +316,6 @@ impl Bytecode {
     }
 
     /// The addresses of the libraries that a deployed copy of the code is linked to, by file and name.
-    #[doc(hidden)]
     pub fn libraries_in(&self, code: &[u8]) -> BTreeMap<(String, String), Address> {
         let links = self.links.iter().filter_map(|link| {
             let address = Address::from_slice(code.get(link.offset..link.offset + 20)?);
@@ -330,7 +325,6 @@ impl Bytecode {
     }
 
     /// The constructor's arguments, if `init_code` starts with this creation code.
-    #[doc(hidden)]
     pub fn arguments_in<'a>(&self, init_code: &'a [u8]) -> Option<&'a [u8]> {
         let (code, arguments) = init_code.split_at_checked(self.code.len())?;
         (self.linked(&self.libraries_in(code)) == *code).then_some(arguments)
@@ -409,7 +403,6 @@ pub struct LeftOut {
 
 impl LeftOut {
     /// The line of the problem, from 1. A file that does not compile is not part of the build, so it is read again.
-    #[doc(hidden)]
     pub fn line_on_disk(&self) -> Option<u32> {
         let start = self.span?.start;
         let bytes = read_bytes(&self.file).ok()?;

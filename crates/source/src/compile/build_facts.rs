@@ -15,31 +15,26 @@ const MAX_USED_ARTIFACTS: usize = 1024;
 
 impl Build {
     /// Caches a fact about the build. `key` names it, with any other inputs.
-    #[doc(hidden)]
     pub fn derived<V: Any + Send + Clone>(&self, key: impl Any + Send + Eq, compute: impl FnOnce() -> V) -> V {
         self.derived.get(key, compute)
     }
 
     /// The settings of the project's other tools.
-    #[doc(hidden)]
     pub fn tools(&self) -> Arc<ToolSettings> {
         self.tools.clone()
     }
 
     /// The annotations of all sources.
-    #[doc(hidden)]
     pub fn annotations(&self) -> Arc<Annotations> {
         self.annotations.clone()
     }
 
     /// A message for each compiler that ran from npm because its download failed.
-    #[doc(hidden)]
     pub fn slow_compilers(&self) -> &[String] {
         &self.slow_compilers
     }
 
     /// Whether any file was "stack too deep" with the project's settings, and compiled with the optimizer or via-IR instead.
-    #[doc(hidden)]
     pub fn was_stack_too_deep(&self) -> bool {
         self.fallback > CodeGeneration::Configured
     }
@@ -49,7 +44,6 @@ impl Build {
     }
 
     /// The annotations that are not checked because of an error, each with the message.
-    #[doc(hidden)]
     pub fn annotation_errors(&self) -> BTreeSet<(SourceRange, String)> {
         let annotations = self.annotations();
         let errors = annotations.all.values().filter_map(|it| Some((it.range(), it.operands.as_ref().err()?)));
@@ -57,7 +51,6 @@ impl Build {
     }
 
     /// Whether the project's settings for a contract's file ask for via-IR.
-    #[doc(hidden)]
     pub fn wants_via_ir(&self, contract: &Contract, project: &Project) -> bool {
         let closure = self.imported_by(contract.source).into_iter().map(|id| self.source(id).name.as_str());
         let (profile, _) =
@@ -67,7 +60,6 @@ impl Build {
 
     /// The sources whose code may behave differently from the project's own build: those compiled without the configured
     /// via-IR, and linked tests that measure gas.
-    #[doc(hidden)]
     pub fn provisional(&self) -> &BTreeSet<SourceId> {
         static NONE: BTreeSet<SourceId> = BTreeSet::new();
         self.provisional.get().unwrap_or(&NONE)
@@ -77,18 +69,15 @@ impl Build {
         self.provisional.get_or_init(|| sources);
     }
 
-    #[doc(hidden)]
     pub fn record_setup_fact(&self, contract: ContractId, fact: SetupFact) {
         self.setup_facts.lock().insert((contract, fact));
     }
 
-    #[doc(hidden)]
     pub fn has_setup_fact(&self, contract: ContractId, fact: SetupFact) -> bool {
         self.setup_facts.lock().contains(&(contract, fact))
     }
 
     /// The provisional files whose final code may deploy a test contract whose setup fails.
-    #[doc(hidden)]
     pub fn awaited_by_setup(&self, contract: ContractId) -> BTreeSet<String> {
         let source = self.contract(contract).source;
         if !self.source(source).is_test || self.has_setup_fact(contract, SetupFact::CheatcodeError) {
@@ -103,7 +92,6 @@ impl Build {
     /// # Errors
     ///
     /// Why such a contract has no code.
-    #[doc(hidden)]
     pub fn compile_on_demand(
         &self,
         is_wanted: &dyn Fn(&str, &str) -> bool,
@@ -112,7 +100,6 @@ impl Build {
     }
 
     /// Records that a cheatcode asked for an artifact in the world of `user`.
-    #[doc(hidden)]
     pub fn record_artifact_use(&self, user: ContractId, artifact: &str) {
         let mut all = self.used_artifacts.lock();
         let used = all.entry(user).or_default();
@@ -122,7 +109,6 @@ impl Build {
     }
 
     /// The artifacts that cheatcodes have asked for in the world of `user`.
-    #[doc(hidden)]
     pub fn artifacts_used_by(&self, user: ContractId) -> BTreeSet<String> {
         self.used_artifacts.lock().get(&user).cloned().unwrap_or_default()
     }

@@ -11,13 +11,11 @@ use std::{
 
 impl Build {
     /// A source and its transitive imports.
-    #[doc(hidden)]
     pub fn imported_by(&self, source: SourceId) -> BTreeSet<SourceId> {
         self.nearest_imports(source).into_iter().collect()
     }
 
     /// A source and its transitive imports, nearest first.
-    #[doc(hidden)]
     pub fn nearest_imports(&self, source: SourceId) -> Vec<SourceId> {
         let (mut found, mut seen, mut next) = (vec![source], BTreeSet::from([source]), 0);
         while let Some(file) = found.get(next) {

@@ -81,7 +81,6 @@ impl Compiler {
     }
 
     /// A compiler for a project that is its own workspace, with the cache that its settings name.
-    #[doc(hidden)]
     pub fn of_project(toolchain: &Toolchain, project: &Project, trusted: bool) -> Self {
         Self::sharing(toolchain, &cache_folder(project), project.original_root(), project.original_root(), trusted)
     }
@@ -124,21 +123,18 @@ impl Compiler {
     }
 
     /// Prepares a comparison of these files with a baseline: they get wrappers, and [`only`](Self::only) includes their callers.
-    #[doc(hidden)]
     #[must_use]
     pub fn comparing(self, edited: BTreeSet<PathBuf>) -> Self {
         Self { edited, ..self }
     }
 
     /// After "stack too deep", tries only the settings that `build` needed. Via-IR can take minutes.
-    #[doc(hidden)]
     #[must_use]
     pub fn falling_back_like(self, build: &Build) -> Self {
         Self { last_resort: build.fallback, ..self }
     }
 
     /// Makes "stack too deep" an error, as it is in the project's own build.
-    #[doc(hidden)]
     #[must_use]
     pub fn without_fallback(self) -> Self {
         Self { last_resort: CodeGeneration::Configured, ..self }
@@ -166,7 +162,6 @@ impl Compiler {
 
     /// Compiles these files and their imports, with `texts` overriding the files on disk. A wrapper is generated from
     /// the file that it wraps.
-    #[doc(hidden)]
     pub fn build_overlaid(
         &mut self,
         project: &Project,

@@ -23,7 +23,6 @@ use std::{
 
 impl Compiler {
     /// Like [`build`](Self::build), but links tests to the contracts that they deploy.
-    #[doc(hidden)]
     pub fn build_linked(&mut self, project: &Project) -> Build {
         let graph = self.graph(project, &BTreeMap::new());
         self.link_graph(project, &graph)
@@ -31,7 +30,6 @@ impl Compiler {
 
     /// Like [`build_linked`](Self::build_linked), for some files and their imports. If those name an artifact, as in `deployCode`, all
     /// production files are added.
-    #[doc(hidden)]
     pub fn build_part(&mut self, project: &Project, mut files: Vec<PathBuf>) -> Build {
         let own = BTreeSet::from_iter(project.files_and_tests());
         let mut graph = self.overlaid_graph(project, files.clone(), &BTreeMap::new());
@@ -46,7 +44,6 @@ impl Compiler {
     }
 
     /// The project's own files that define a contract of this name. Nothing is compiled.
-    #[doc(hidden)]
     pub fn files_defining(&self, project: &Project, contract: &str) -> Vec<PathBuf> {
         let bounds = (!self.trusted).then(|| project.own_folders());
         let mut files = project.files_and_tests();
@@ -59,7 +56,6 @@ impl Compiler {
     }
 
     /// Like [`build_overlaid`](Self::build_overlaid), but links tests to the contracts that they deploy.
-    #[doc(hidden)]
     pub fn build_baseline(
         &mut self,
         project: &Project,

@@ -6,7 +6,6 @@ use bellwether_syntax::{ContractKind, Syntax, Tree};
 
 impl Build {
     /// Like [`Config::products`], but a contract's structure overrides its name.
-    #[doc(hidden)]
     pub fn products(&self, config: &Config) -> Products {
         self.derived(("products", config.include.clone()), || {
             let products = config.products();

@@ -143,7 +143,6 @@ pub(super) fn code_settings(options: &CodeOptions, solc: &Version, how: CodeGene
 
 impl Contract {
     /// Whether it was compiled with the optimizer.
-    #[doc(hidden)]
     pub fn is_optimized(&self) -> bool {
         self.settings.contains("\"enabled\":true")
     }

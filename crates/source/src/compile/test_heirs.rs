@@ -14,13 +14,11 @@ type TestHeirs = BTreeMap<ContractId, Vec<ContractId>>;
 
 impl Build {
     /// Whether a contract of a test file is fuzzed in place of an abstract contract.
-    #[doc(hidden)]
     pub fn is_test_heir(&self, id: ContractId) -> bool {
         self.source(self.contract(id).source).is_test && self.test_heirs().values().any(|heirs| heirs.contains(&id))
     }
 
     /// The abstract contracts in whose place a contract of a test file is fuzzed.
-    #[doc(hidden)]
     pub fn stood_in_for(&self, heir: ContractId) -> Vec<ContractId> {
         if !self.source(self.contract(heir).source).is_test {
             return Vec::new();
@@ -29,7 +27,6 @@ impl Build {
     }
 
     /// The abstract contract that runs in this wrapper, if it changes state and runs nowhere else.
-    #[doc(hidden)]
     pub fn only_wrapped_by(&self, wrapper: ContractId) -> Option<ContractId> {
         if !self.is_wrapper(wrapper) {
             return None;

@@ -113,7 +113,6 @@ impl Toolchain {
 
     /// [`Toolchain::waiting`] for tests: it stores solc's outputs in `folder` by their inputs, and reuses them. It runs
     /// packages with `node`, if that is given.
-    #[doc(hidden)]
     pub fn for_tests(limits: Timeouts, folder: PathBuf, node: Option<PathBuf>) -> Self {
         Self::new(limits, None, Some(folder), node)
     }

@@ -85,7 +85,6 @@ impl Build {
     }
 
     /// A contract's file on disk and its name, for reports.
-    #[doc(hidden)]
     pub fn shown_name(&self, id: ContractId) -> (&str, &str) {
         let (file, name) = self.qualified_name(id);
         (wrapped_file(file), name)

@@ -203,7 +203,6 @@ pub fn read_any_encoding(file: &Path) -> io::Result<String> {
 }
 
 /// Decodes as [`read_any_encoding`] does. `None` if the bytes are no text.
-#[doc(hidden)]
 pub fn decode_any_encoding(bytes: &[u8]) -> Option<String> {
     let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
         let (pairs, rest) = bytes.as_chunks();

@@ -67,7 +67,6 @@ impl Project {
     }
 
     /// The project with the optimizer and via-IR off in every profile.
-    #[doc(hidden)]
     #[must_use]
     pub fn unoptimized(mut self) -> Self {
         self.profiles.is_unoptimized = true;

@@ -11,7 +11,6 @@ use std::{path::Path, sync::Arc};
 impl Project {
     /// Opens each configured fork and endpoint, which contacts their nodes if the workspace is `trusted`. Returns where each is configured,
     /// with its usage or the reason why it is not available.
-    #[doc(hidden)]
     pub fn check_forks(&self, trusted: bool, cache: &Path) -> Vec<(String, Result<Usage, String>)> {
         let tools = self.with_forks(self.tools.clone(), trusted, cache);
         let of_harnesses = tools.crytic.iter().map(|it| (it.file.clone(), it.chain.fork.clone()));

@@ -19,7 +19,6 @@ impl Project {
     /// # Errors
     ///
     /// Why the text is no regular expression.
-    #[doc(hidden)]
     pub fn match_test(&mut self, regex: &str) -> Result<(), String> {
         let regex = regex::Regex::new(regex).map_err(|error| error.to_string())?;
         self.tools.filter.test.only = Some(super::test_filter::Pattern::Regex(regex));

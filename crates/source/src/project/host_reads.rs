@@ -70,10 +70,6 @@ impl PartialEq for HostReads {
 
 impl Eq for HostReads {}
 
-// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
-impl std::panic::UnwindSafe for HostReads {}
-impl std::panic::RefUnwindSafe for HostReads {}
-
 impl HostInput {
     /// A hash of what it holds now: a value, a file's bytes or the paths in a folder. `None` if it is missing.
     pub fn digest(&self, variables: &BTreeMap<String, String>) -> Option<String> {

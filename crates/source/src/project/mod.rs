@@ -190,7 +190,6 @@ impl Project {
 
     /// The remappings that this project's configuration would give at `root`. Paths outside of `scratch`, a folder around
     /// this project, were written as absolute ones and stay.
-    #[doc(hidden)]
     pub fn remappings_at(&self, root: &Path, scratch: &Path) -> Vec<Remapping> {
         let anchored = Remappings::new(root);
         self.remappings.iter().map(|remapping| anchored.moved(remapping, &self.root, scratch)).collect()

@@ -182,7 +182,6 @@ impl Project {
     }
 
     /// Whether one of the project's warnings is about an unsupported or unknown key of another tool, which need not be a mistake.
-    #[doc(hidden)]
     pub fn is_advisory(&self, warning: &ProjectWarning) -> bool {
         self.advisories.contains(warning)
     }
@@ -195,7 +194,6 @@ impl Project {
     }
 
     /// Whether a warning with this code fails the project's own build.
-    #[doc(hidden)]
     pub fn denies_warning(&self, file: &Path, code: u64) -> bool {
         let is_test = self.test_folders.iter().any(|folder| file.starts_with(folder));
         self.denied_warnings.as_ref().is_some_and(|denied| denied.includes(file, code, is_test))

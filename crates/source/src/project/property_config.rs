@@ -56,7 +56,6 @@ impl Default for FunctionFilter {
 }
 
 impl FunctionFilter {
-    #[doc(hidden)]
     pub fn entries(&self) -> &[String] {
         let (Self::AllBut(entries) | Self::Only(entries)) = self;
         entries

@@ -14,7 +14,6 @@ const MARKERS: [&str; 2] = ["bellwether.toml", "foundry.toml"];
 
 impl Project {
     /// The names of Hardhat's configuration file. The first that exists is read.
-    #[doc(hidden)]
     pub const HARDHAT_CONFIGS: [&'static str; 6] = [
         "hardhat.config.ts",
         "hardhat.config.js",

@@ -90,7 +90,6 @@ impl Setting {
     }
 
     /// The default in the VS Code extension and the Neovim plugin.
-    #[doc(hidden)]
     pub fn default_in_editor(&self) -> serde_json::Value {
         if ON_IN_EDITORS.contains(&self.key) { true.into() } else { self.default_value() }
     }

@@ -9,7 +9,6 @@ use std::path::{Path, PathBuf};
 
 impl Project {
     /// Lets a snapshot follow its links into the original.
-    #[doc(hidden)]
     pub fn set_original(&mut self, original: &Self) {
         self.originals = original.originals.iter().chain([&original.root]).cloned().collect();
         let Some(host) = &mut self.host else { return };
@@ -21,26 +20,22 @@ impl Project {
     }
 
     /// The root in the work tree, also for a snapshot.
-    #[doc(hidden)]
     pub fn original_root(&self) -> &Path {
         self.originals.first().unwrap_or(&self.root)
     }
 
     /// The output folders that the project's own tool rebuilds.
-    #[doc(hidden)]
     pub fn own_outputs(&self) -> &[PathBuf] {
         &self.own_outputs
     }
 
     /// The files and folders that `fs_permissions` lets tests read.
-    #[doc(hidden)]
     pub fn readable_paths(&self) -> &[PathBuf] {
         &self.readable
     }
 
     /// A text that is equal for two versions of a project if their settings mean the same. `top` is the folder that paths
     /// are relative to. The text holds `.env`, so it must not be shown.
-    #[doc(hidden)]
     pub fn settings_fingerprint(&self, top: &Path) -> String {
         let mut settings = Self { originals: Vec::new(), advisories: Vec::new(), host: None, ..self.clone() };
         settings.warnings.iter_mut().for_each(|warning| warning.line = None);

@@ -36,7 +36,6 @@ impl TestConfig {
         self.with_inline(&InlineConfig::read(comments, None))
     }
 
-    #[doc(hidden)]
     pub fn with_inline(self, inline: &InlineConfig) -> Self {
         self.with_values(|key| inline.get(key))
     }

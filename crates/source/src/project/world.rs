@@ -35,25 +35,21 @@ pub(super) const CHAIN_ID: &str = "block.chainid";
 
 impl WorldConfig {
     /// The contracts for parameters.
-    #[doc(hidden)]
     pub fn contracts(&self) -> impl Iterator<Item = (&String, &Written)> {
         self.parameters.iter().filter(|(name, _)| !name.contains('.'))
     }
 
     /// The fixed constructor arguments, by the name of their parameter.
-    #[doc(hidden)]
     pub fn constructor(&self) -> impl Iterator<Item = (&str, &Written)> {
         self.under(CONSTRUCTOR)
     }
 
     /// The added instances by name, each written as `Contract` or `Contract(arguments)`.
-    #[doc(hidden)]
     pub fn instances(&self) -> impl Iterator<Item = (&str, &Written)> {
         self.under(INSTANCES)
     }
 
     /// Whether an added instance has this name.
-    #[doc(hidden)]
     pub fn adds(&self, name: &str) -> bool {
         self.instances().any(|(added, _)| added == name)
     }
@@ -62,7 +58,6 @@ impl WorldConfig {
         self.parameters.iter().filter_map(move |(key, written)| Some((key.strip_prefix(prefix)?, written)))
     }
 
-    #[doc(hidden)]
     pub fn chain_id(&self) -> Option<u64> {
         self.parameters.get(CHAIN_ID)?.text.parse().ok()
     }

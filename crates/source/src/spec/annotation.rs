@@ -43,7 +43,6 @@ impl Annotation {
 /// A function or a state variable that a macro names.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Member {
-    #[doc(hidden)]
     pub name: String,
     /// The macro's names for a function's parameters.
     pub(super) parameters: Option<Vec<String>>,

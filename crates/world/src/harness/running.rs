@@ -136,7 +136,6 @@ impl Harness {
     }
 
     /// The outcome of a sequence's last step, if it starts from another genesis, such as that of an earlier build.
-    #[doc(hidden)]
     pub fn last_outcome(&self, executor: &mut Executor, genesis: Snapshot, sequence: &Sequence) -> Option<Outcome> {
         let mut last = None;
         let _ = self.act_in_turn(executor, genesis, &actions(sequence), |step| {

@@ -50,7 +50,6 @@ impl Harness {
     }
 
     /// Like `made_by_tests`, with the contracts that were callable in the same world of an earlier build.
-    #[doc(hidden)]
     pub fn made_like(suite: &Self, contract: ContractId, earlier: &Self) -> Option<Self> {
         let created = earlier.blueprints.iter().filter(|blueprint| matches!(blueprint, Blueprint::Created(_)));
         let names = created.filter_map(Blueprint::contract).map(|id| earlier.build.qualified_name(id));

@@ -107,7 +107,6 @@ pub struct CallTable {
     /// The instances that the planned setup does not deploy. Stored sequences may still deploy them.
     unused: BTreeSet<InstanceId>,
     /// Whether the main instance may check signatures.
-    #[doc(hidden)]
     pub signs: bool,
     /// The arguments of the main instance's constructor that a configuration fixes, by their index.
     pub(crate) fixed_arguments: Vec<(usize, super::value::Value)>,
@@ -187,7 +186,6 @@ impl CallTable {
         }
     }
 
-    #[doc(hidden)]
     pub fn proxy_rules(&self) -> Option<&ProxyRules> {
         self.proxy.as_deref()
     }
@@ -203,7 +201,6 @@ impl CallTable {
     }
 
     /// The instances that exist after the planned setup, the main one first.
-    #[doc(hidden)]
     pub fn deployed(&self) -> impl Iterator<Item = (InstanceId, &Instance)> {
         (0..).map(InstanceId).zip(&self.instances).filter(|(id, _)| self.is_used(*id) && !self.is_created(*id))
     }
@@ -227,13 +224,11 @@ impl CallTable {
         Self { test_rules: Some(Arc::new(rules)), ..self }
     }
 
-    #[doc(hidden)]
     pub fn test_rules(&self) -> Option<&TestRules> {
         self.test_rules.as_deref()
     }
 
     /// Whether the functions are test code, and not production code.
-    #[doc(hidden)]
     pub fn has_handlers(&self) -> bool {
         self.test_rules().is_some_and(|rules| rules.has_handlers)
     }
@@ -269,7 +264,6 @@ impl CallTable {
     }
 
     /// Whether an instance that is not a stand-in fits a contract type.
-    #[doc(hidden)]
     pub fn has_real_instance_of(&self, ty: &str) -> bool {
         let mut fitting = self.fitting.get(ty).into_iter().flatten().filter_map(|address| self.at(*address));
         fitting.any(|id| self.instance(id).origin != Origin::StandIn)
@@ -311,7 +305,6 @@ impl CallTable {
     }
 
     /// Whether the instance at an address is a stand-in.
-    #[doc(hidden)]
     pub fn is_stand_in(&self, address: Address) -> bool {
         self.at(address).is_some_and(|id| self.instance(id).origin == Origin::StandIn)
     }
@@ -383,7 +376,6 @@ impl CallTable {
 // Constructors for unit tests, those of other crates included.
 impl CallTable {
     /// The table of a single-contract world, built from the interface alone.
-    #[doc(hidden)]
     pub fn of(contract: &str, interface: Interface) -> Self {
         let main = Instance {
             name: contract.to_owned(),
@@ -397,7 +389,6 @@ impl CallTable {
     }
 
     /// A world of one contract with these members.
-    #[doc(hidden)]
     pub fn sample(items: &[&str]) -> Self {
         Self::of("Sample", Interface::sample(items))
     }

@@ -25,7 +25,6 @@ pub struct Choice<'a> {
 
 impl Transaction {
     /// The fields of all words of its arguments.
-    #[doc(hidden)]
     pub fn argument_fields(&self, calls: &CallTable) -> Vec<Field> {
         let fields = self.words(calls).into_iter().map(|(field, _)| field);
         fields.filter(|field| matches!(field, Field::Argument { .. })).collect()

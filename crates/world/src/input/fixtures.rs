@@ -18,13 +18,11 @@ impl CallTable {
     }
 
     /// The length of a function's longest fixture.
-    #[doc(hidden)]
     pub fn fixture_rows(&self, call: CallId) -> usize {
         self.fixtures(call).iter().map(Vec::len).max().unwrap_or(0)
     }
 
     /// Sets each parameter that has a fixture to its value in this row. Shorter fixtures wrap around.
-    #[doc(hidden)]
     pub fn set_fixture_row(&self, transaction: &mut Transaction, row: usize) {
         for (values, argument) in self.fixtures(transaction.call).iter().zip(&mut transaction.arguments) {
             if let Some(at) = row.checked_rem(values.len()) {
@@ -34,7 +32,6 @@ impl CallTable {
     }
 
     /// Replaces some arguments with values of their fixtures.
-    #[doc(hidden)]
     pub fn draw_fixtures(&self, rng: &mut impl Rng, transaction: &mut Transaction) {
         for (values, argument) in self.fixtures(transaction.call).iter().zip(&mut transaction.arguments) {
             if let Some(value) = values.choose(rng).filter(|_| rng.random_ratio(FIXTURE_PERCENT, 100)) {

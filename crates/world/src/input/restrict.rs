@@ -17,7 +17,6 @@ use alloy_primitives::U256;
 
 impl CallTable {
     /// Changes a transaction to the nearest one that the harness allows. Returns `false` if its function must not be called.
-    #[doc(hidden)]
     pub fn restrict(&self, transaction: &mut Transaction) -> bool {
         let (rules, call) = (self.rules(), transaction.call);
         let Some(tests) = self.test_rules() else { return true };
@@ -72,7 +71,6 @@ impl CallTable {
     }
 
     /// Whether the harness allows a transaction as it is.
-    #[doc(hidden)]
     pub fn allows(&self, transaction: &Transaction) -> bool {
         self.test_rules().is_none() || {
             let mut restricted = transaction.clone();
@@ -81,7 +79,6 @@ impl CallTable {
     }
 
     /// Converts a sequence that was stored under another configuration, or by an earlier release.
-    #[doc(hidden)]
     pub fn conform(&self, mut sequence: Sequence) -> Sequence {
         if let Some(rules) = self.proxy_rules() {
             return rules.conform(sequence);
@@ -118,7 +115,6 @@ impl CallTable {
     }
 
     /// Whether a setup has the arguments that a configuration fixes, and the steps that a proxy needs.
-    #[doc(hidden)]
     pub fn allows_setup(&self, setup: &Setup) -> bool {
         self.proxy_rules().is_none_or(|rules| rules.allows(setup))
             && setup
@@ -133,7 +129,6 @@ impl CallTable {
     }
 
     /// Whether the harness allows a sequence as it is.
-    #[doc(hidden)]
     pub fn allows_all(&self, sequence @ Sequence { setup, transactions }: &Sequence) -> bool {
         if self.proxy_rules().is_some_and(|rules| rules.is_front_running(sequence)) {
             return true;
@@ -181,19 +176,16 @@ impl CallTable {
     }
 
     /// Whether a call targets a test written for a symbolic executor.
-    #[doc(hidden)]
     pub fn is_symbolic_test(&self, call: CallId) -> bool {
         call == CallId::main(call.function) && self.test_rules().is_some_and(|it| it.symbolic.contains(&call.function))
     }
 
     /// The rows of a table test.
-    #[doc(hidden)]
     pub fn rows(&self, test: CallId) -> Option<&[Vec<Value>]> {
         self.test_rules()?.rows.get(&test.function).map(Vec::as_slice)
     }
 
     /// The transactions between `setUp()` and a test.
-    #[doc(hidden)]
     pub fn prelude(&self, test: &Transaction) -> Vec<Transaction> {
         let calls = self.test_rules().and_then(|rules| rules.preludes.get(&test.call.function)).into_iter().flatten();
         calls

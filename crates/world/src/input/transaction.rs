@@ -264,7 +264,6 @@ impl Field {
     }
 
     /// Whether two words differ only in an index into an array, as `orders[0].deadline` and `orders[1].deadline` do.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_same_in_another_entry(&self, other: &Self, function: &Function) -> bool {
         self != other

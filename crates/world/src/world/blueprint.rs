@@ -95,7 +95,6 @@ impl Blueprint {
     }
 
     /// The name and the ABI of its contract, if it is a built-in mock.
-    #[doc(hidden)]
     pub fn built_in(&self) -> Option<(&'static str, &'static alloy_json_abi::JsonAbi)> {
         self.mock().map(Mock::contract)
     }

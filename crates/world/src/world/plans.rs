@@ -36,10 +36,6 @@ pub struct Plans {
     replays: Replays,
 }
 
-// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
-impl std::panic::UnwindSafe for Plans {}
-impl std::panic::RefUnwindSafe for Plans {}
-
 #[derive(Debug, Default)]
 struct State {
     tried: HashMap<QualifiedName, Planned>,

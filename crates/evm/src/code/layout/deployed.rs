@@ -12,7 +12,6 @@ const MAX_LABEL: usize = 512;
 
 impl Layout {
     /// `None` if a type is missing from the manifest.
-    #[doc(hidden)]
     pub fn of_deployed(deployed: &DeployedLayout) -> Option<Self> {
         let types = deployed.types.as_ref().filter(|types| types.values().all(|ty| ty.label.len() <= MAX_LABEL))?;
         let variables = |items: &[Item]| -> Option<Vec<VariableDeclaration>> {

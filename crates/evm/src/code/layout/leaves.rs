@@ -101,7 +101,6 @@ impl Layout {
     }
 
     /// The leaves that `change` deletes.
-    #[doc(hidden)]
     pub fn deleted(&self, change: &Change) -> Vec<Leaf> {
         let fields = self.fields_of(change.namespace.as_deref());
         let deleted = match (change.kind, change.before) {
@@ -113,7 +112,6 @@ impl Layout {
     }
 
     /// The leaves that hold an internal function, which is stored as an offset into the code.
-    #[doc(hidden)]
     pub fn code_pointers(&self) -> Vec<Leaf> {
         let variables = || self.fields.iter().chain(self.namespaces.values().flatten());
         if !variables().chain(self.structs.values().flatten()).any(|field| field.type_name.contains("function (")) {
@@ -156,7 +154,6 @@ impl Layout {
     }
 
     /// The parts of a proxy's variables (`before`) that share bytes with other variables of an implementation (`after`).
-    #[doc(hidden)]
     pub fn overlaps(&self, implementation: &Self) -> Vec<Clash> {
         let mut found = Vec::new();
         let plain = |leaf: &Leaf| leaf.name.replace('_', "").to_lowercase();
@@ -175,7 +172,6 @@ impl Layout {
     }
 
     /// The leaves of a variable.
-    #[doc(hidden)]
     pub fn leaves(&self, field: &Field) -> Vec<Leaf> {
         let whole = Leaf {
             name: field.name.clone(),
@@ -241,7 +237,6 @@ impl Layout {
 
 impl Clash {
     /// Whether both leaves have the same position and type.
-    #[doc(hidden)]
     pub fn may_be_alias(&self) -> bool {
         let Self { before, after } = self;
         before.begin == after.begin && (before.ty.reads(&after.ty) || (before.is_address() && after.is_address()))

@@ -54,13 +54,11 @@ impl Layout {
     }
 
     /// The state variables, then the members of the namespaces.
-    #[doc(hidden)]
     pub fn variables(&self) -> impl Iterator<Item = &Field> {
         self.fields.iter().chain(self.namespaces.values().flatten())
     }
 
     /// Like `parts_in`, for the given variables.
-    #[doc(hidden)]
     pub fn parts_among<'a>(
         &'a self,
         fields: impl Iterator<Item = &'a Field>,

@@ -36,7 +36,6 @@ fn with_namespaces(build: &Build, contract: ContractId) -> Option<Arc<StorageLay
 
 impl Field {
     /// Whether the contract or the struct with this name declares it.
-    #[doc(hidden)]
     pub fn is_declared_by(&self, build: &Build, owner: &str) -> bool {
         self.declaration.is_some_and(|(source, span)| {
             let ast = &build.source(source).ast;

@@ -89,7 +89,6 @@ impl Layout {
 
     /// The layout of one variable at slot 0, for showing its value: a user-defined value type is its underlying type. `ty` is the
     /// compiler's name of its type in `source`. `None` if a type is not understood.
-    #[doc(hidden)]
     pub fn of_variable(build: &Build, source: SourceId, ty: &str) -> Option<Self> {
         let mut reader = Reader::of(build, &build.nearest_imports(source));
         reader.definitions.unwraps_aliases = true;

@@ -11,7 +11,6 @@ use serde::Deserialize;
 
 impl Layout {
     /// Enums count as numbers, and structs are known by their type ids. A variable of an unknown type is left out.
-    #[doc(hidden)]
     pub fn of_solc(solc: &StorageLayout) -> Self {
         let mut layout = Self::default();
         layout.fields = layout.read_fields(solc, &solc.storage);

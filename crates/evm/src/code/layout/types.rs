@@ -87,7 +87,6 @@ impl<'a> Definitions<'a> {
 
 impl Type {
     /// The size in bytes of a packable type; `None` if the type starts a new slot.
-    #[doc(hidden)]
     pub fn packed_bytes(&self) -> Option<u32> {
         match self {
             Self::Value(_, bytes) | Self::Alias(bytes) => Some(*bytes),

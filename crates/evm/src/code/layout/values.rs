@@ -63,7 +63,6 @@ impl<'a> StoredValue<'a> {
 
 impl Layout {
     /// The values that some variables keep in a slot that is not derived by a hash.
-    #[doc(hidden)]
     pub fn values_in<'a>(&'a self, variables: impl Iterator<Item = &'a Field>, slot: U256) -> Vec<StoredValue<'a>> {
         let mut found = Vec::new();
         for variable in variables {
@@ -75,7 +74,6 @@ impl Layout {
     }
 
     /// The values in the data of a mapping or a dynamic array, `offset` slots after the hash of `key` and the slot of `parent`.
-    #[doc(hidden)]
     pub fn values_behind<'a>(&'a self, parent: &StoredValue<'a>, key: &[u8], offset: U256) -> Vec<StoredValue<'a>> {
         let mut found = Vec::new();
         match parent.ty {
@@ -89,7 +87,6 @@ impl Layout {
     }
 
     /// The number of slots of a type; one for a type that can be packed.
-    #[doc(hidden)]
     pub fn slots_of(&self, ty: &Type) -> Option<U256> {
         match ty {
             Type::Struct(name) => Some(self.members(name).last()?.end.div_ceil(U512::from(32)).saturating_to()),

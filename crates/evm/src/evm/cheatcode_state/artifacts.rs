@@ -136,7 +136,6 @@ pub(in crate::evm) fn find_artifact<'a>(build: &'a Build, name: &str) -> Result<
 
 impl BuildArtifacts {
     /// Whether each artifact that `earlier_user` asked an `earlier` build for is unchanged. They then count as used by `user`.
-    #[doc(hidden)]
     pub fn agree_with(&self, user: ContractId, earlier: &Build, earlier_user: ContractId) -> bool {
         earlier.artifacts_used_by(earlier_user).iter().all(|name| {
             self.build.record_artifact_use(user, name);

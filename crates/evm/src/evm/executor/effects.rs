@@ -67,7 +67,6 @@ impl Executor {
     }
 
     /// The state changes of the last call, which must not be committed yet.
-    #[doc(hidden)]
     pub fn changes(&self) -> Changes {
         let (machine, before) = (&self.evm.inner.ctx, self.before());
         let cheats = machine.chain.cheats.as_deref().filter(|_| self.succeeded);
@@ -83,7 +82,6 @@ impl Executor {
     }
 
     /// Adds the accounts and slots loaded by the last call, which must not be committed yet.
-    #[doc(hidden)]
     pub fn add_reads(&self, reads: &mut ReadSet) {
         reads.changes_fork |= self.evm.inner.ctx.chain.replaced.is_some();
         reads.add(&self.evm.inner.ctx.journaled_state.state);
@@ -96,7 +94,6 @@ impl Executor {
     }
 
     /// The block of the fork on which the last call ended.
-    #[doc(hidden)]
     pub fn forked_block(&self) -> Option<&Arc<RemoteBlock>> {
         self.abandoned_fork.as_ref().or(self.evm.inner.ctx.journaled_state.database.forked_block())
     }
@@ -107,7 +104,6 @@ impl Executor {
     }
 
     /// The last call, without its gas limit; `None` before the first.
-    #[doc(hidden)]
     pub fn last_call(&self) -> Option<&Call> {
         self.call.as_ref()
     }
@@ -125,26 +121,22 @@ impl Executor {
     }
 
     /// The functions that returned in the last call and were not rolled back, each by its code and selector.
-    #[doc(hidden)]
     pub fn returned(&self) -> &[(ProgramId, [u8; 4])] {
         if self.succeeded { &self.evm.inner.ctx.chain.recorder.kept.returned } else { &[] }
     }
 
     /// The blocks that the last call entered in frames that were not rolled back.
-    #[doc(hidden)]
     pub fn kept_blocks(&self) -> &[BlockVisit] {
         if self.succeeded { &self.evm.inner.ctx.chain.recorder.kept.blocks } else { &[] }
     }
 
     /// The writes of the last call that were not rolled back, in order.
-    #[doc(hidden)]
     pub fn kept_writes(&self) -> impl Iterator<Item = &SlotWrite> {
         let recorder = &self.evm.inner.ctx.chain.recorder;
         recorder.kept.writes.iter().filter(|_| self.succeeded).map(|at| &recorder.observation.writes[*at])
     }
 
     /// Traces a slot back through the last call's hashes, which are recorded only if annotations need them.
-    #[doc(hidden)]
     pub fn derivation(&self, slot: U256) -> Derivation {
         mapping_keys::derivation(
             self.evm.inner.ctx.chain.checker.as_ref().and_then(|checker| checker.keys.as_ref()),
@@ -158,7 +150,6 @@ impl Executor {
     }
 
     /// The annotations that the last call evaluated, apart from those in calls that reverted.
-    #[doc(hidden)]
     pub fn checks(&self) -> &[Check] {
         self.evm.inner.ctx.chain.checker.as_ref().map_or(&[], |checker| &checker.checks)
     }

@@ -40,19 +40,16 @@ impl Executor {
     }
 
     /// Adds an offset to the result of one TIMESTAMP or NUMBER instruction; `None` turns this off.
-    #[doc(hidden)]
     pub fn shift_block_read(&mut self, shift: Option<((ProgramId, u32), u64)>) {
         self.evm.inner.ctx.chain.recorder.shifted_read = shift;
     }
 
     /// Makes `gasleft()` a constant, so that nothing depends on the gas that was used.
-    #[doc(hidden)]
     pub fn set_steady_gas(&mut self, is_steady: bool) {
         instrument::steady_gas(self.evm.inner.instruction.instruction_table_mut(), is_steady);
     }
 
     /// The switch between mutants. The executor obeys it from the first call of this method on.
-    #[doc(hidden)]
     pub fn switch(&mut self) -> &mut switch::Switch {
         self.evm.inner.instruction.instruction_table_mut()[usize::from(revm::bytecode::opcode::CALLDATALOAD)] =
             revm::interpreter::Instruction::new(instrument::switched_calldataload);
@@ -60,13 +57,11 @@ impl Executor {
     }
 
     /// Disables the evaluation of annotations.
-    #[doc(hidden)]
     pub fn skip_annotations(&mut self) {
         self.evm.inner.ctx.chain.checker = None;
     }
 
     /// Sets the mocks whose return values can neither break nor confirm an annotation.
-    #[doc(hidden)]
     pub fn set_stand_ins(&mut self, addresses: impl Iterator<Item = Address>) {
         if let Some(checker) = &mut self.evm.inner.ctx.chain.checker {
             checker.stand_ins = addresses.collect();
@@ -74,7 +69,6 @@ impl Executor {
     }
 
     /// Sets the accounts that may pose as any contract. Their return values count as little as those of mocks.
-    #[doc(hidden)]
     pub fn set_attackers(&mut self, addresses: impl Iterator<Item = Address>) {
         if let Some(checker) = &mut self.evm.inner.ctx.chain.checker {
             checker.attackers = addresses.collect();
@@ -82,7 +76,6 @@ impl Executor {
     }
 
     /// Sets a hook that replaces the init code of creations.
-    #[doc(hidden)]
     pub fn substitute(&mut self, substitute: Substitute) {
         self.evm.substitute = Some(substitute);
     }
@@ -139,37 +132,31 @@ impl Executor {
     }
 
     /// Shows all calls and instructions to a tracer.
-    #[doc(hidden)]
     pub fn set_tracer(&mut self, tracer: Rc<RefCell<dyn Tracer>>) {
         self.evm.tracer = Some(tracer);
     }
 
     /// Enables or disables light runs. Their observation lists each edge once, and compares its condition with zero.
-    #[doc(hidden)]
     pub fn set_light(&mut self, is_light: bool) {
         self.is_light = is_light;
     }
 
     /// Whether the last call was a light run.
-    #[doc(hidden)]
     pub fn was_light(&self) -> bool {
         self.evm.inner.ctx.chain.recorder.is_light
     }
 
     /// Records the comparisons at these sorted instructions in every run, and no others.
-    #[doc(hidden)]
     pub fn watch_comparisons(&mut self, instructions: Arc<[(ProgramId, u32)]>) {
         self.evm.inner.ctx.chain.recorder.watched_comparisons = Some(instructions);
     }
 
     /// Sets whether hash preimages are recorded outside detailed runs.
-    #[doc(hidden)]
     pub fn keep_preimages(&mut self, keeps: bool) {
         self.evm.inner.ctx.chain.recorder.keeps_preimages = keeps;
     }
 
     /// Limits the gas of constructors from now on; `None` restores the full limit.
-    #[doc(hidden)]
     pub fn limit_constructors(&mut self, gas: Option<u64>) {
         self.constructor_gas = gas;
     }

@@ -71,7 +71,6 @@ fn filled_in<'a>(code: &'a [u8], ranges: &[(usize, usize)]) -> BTreeSet<&'a [u8]
 
 impl Snapshot {
     /// Like `==`, but fast for snapshots that share most accounts.
-    #[doc(hidden)]
     pub fn has_same_contents(&self, other: &Self) -> bool {
         let is_in_other = |(address, account): (&Address, &Arc<AccountState>)| {
             other.accounts.get(address).is_some_and(|others| Arc::ptr_eq(account, others) || account == others)

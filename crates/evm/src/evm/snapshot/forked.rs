@@ -12,14 +12,12 @@ use std::sync::Arc;
 
 impl Snapshot {
     /// The block that the selected fork reads its state from.
-    #[doc(hidden)]
     pub fn forked_block(&self) -> Option<&Arc<RemoteBlock>> {
         let forks = self.forks.as_ref()?;
         Some(&forks.list[forks.active?].block)
     }
 
     /// Selects the initial fork of the chain settings, if any.
-    #[doc(hidden)]
     pub fn on_configured_fork(mut self) -> Result<Self, Missing> {
         let chain = self.chain_or_forge();
         if let Some(target) = &chain.fork {
@@ -33,7 +31,6 @@ impl Snapshot {
 
     /// A copy in which an account is marked as preset by the world, and so exists on every fork.
     #[must_use]
-    #[doc(hidden)]
     pub fn with_preset(&self, address: Address) -> Self {
         self.with_account(address, |account| account.is_preset = true)
     }

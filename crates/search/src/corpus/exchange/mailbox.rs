@@ -53,10 +53,6 @@ pub struct Mailbox {
     patience: Duration,
 }
 
-// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
-impl std::panic::UnwindSafe for Mailbox {}
-impl std::panic::RefUnwindSafe for Mailbox {}
-
 #[derive(Debug, Default)]
 struct State {
     inboxes: BTreeMap<Topic, Inbox>,

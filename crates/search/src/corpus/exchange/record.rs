@@ -88,13 +88,11 @@ pub struct Shared {
 
 impl Record {
     /// The record of a corpus entry; `None` if it is too large.
-    #[doc(hidden)]
     pub fn of_entry(key: &Key, calls: &CallTable, sequence: &Sequence) -> Option<Self> {
         Self::new(Topic::of(key), Kind::Entry, entry(key, calls, sequence))
     }
 
     /// The record of a finding; `None` if it is too large.
-    #[doc(hidden)]
     pub fn of_finding(key: &Key, finding: &Finding) -> Option<Self> {
         Self::new(Topic::of(key), Kind::Finding, shared_finding(finding))
     }
@@ -126,7 +124,6 @@ impl Record {
     }
 
     /// Decodes the record against a call table.
-    #[doc(hidden)]
     pub fn read(&self, calls: &CallTable) -> Result<Shared, Refusal> {
         let decoded = read_sequence(&self.text, self.kind, calls);
         let sequence = match decoded.map_err(|error| Refusal::Malformed(error.to_string()))? {

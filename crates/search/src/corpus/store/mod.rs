@@ -102,12 +102,10 @@ impl CorpusStore {
         self.load_kinds(key, calls, &Kind::ALL)
     }
 
-    #[doc(hidden)]
     pub fn load_findings(&self, key: &Key, calls: &CallTable) -> Kept {
         self.load_kinds(key, calls, &[Kind::Finding])
     }
 
-    #[doc(hidden)]
     pub fn load_entries(&self, key: &Key, calls: &CallTable) -> Vec<Sequence> {
         self.load_kinds(key, calls, &[Kind::Entry]).sequences
     }

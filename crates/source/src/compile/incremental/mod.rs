@@ -141,13 +141,11 @@ impl IncrementalCompiler {
     }
 
     /// Overrides the files on disk with these contents in later builds.
-    #[doc(hidden)]
     pub fn overlay(&mut self, unsaved: Unsaved) {
         self.unsaved = unsaved;
     }
 
     /// Starts compiling the files that a save of these texts would block on, or else any unsaved tests.
-    #[doc(hidden)]
     pub fn draft(&mut self, project: &Project, unsaved: &Unsaved) {
         let finished = self.draft.finished();
         self.keep(finished);

@@ -20,7 +20,6 @@ pub struct Semantics<'a> {
 
 impl Build {
     /// The semantic model. It is computed once.
-    #[doc(hidden)]
     pub fn semantics(&self) -> Semantics<'_> {
         Semantics { build: self, hierarchy: self.derived("hierarchy", || Arc::new(Hierarchy::of(self))) }
     }

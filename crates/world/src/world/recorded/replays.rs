@@ -15,10 +15,6 @@ use std::{
 #[derive(Debug, Default)]
 pub struct Replays(Mutex<Vec<Known>>);
 
-// parking_lot's locks are not marked as unwind safe, and the public API has to stay so.
-impl std::panic::UnwindSafe for Replays {}
-impl std::panic::RefUnwindSafe for Replays {}
-
 #[derive(Debug)]
 struct Known {
     path: PathBuf,
