@@ -83,6 +83,7 @@ enum Command {
 /// Parses the command line and runs the subcommand.
 pub fn run() -> ExitCode {
     let command = Cli::parse().command;
+    output::mask_panics();
     if matches!(command, Command::Check(_) | Command::Fuzz(_) | Command::Test(_)) {
         log_if_asked();
     }

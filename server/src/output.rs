@@ -2,7 +2,7 @@
 //! pipe is not an error. Secrets are masked. The live line is a progress line at the bottom of the terminal, redrawn in place.
 
 use bellwether_finding::escape_terminal;
-use bellwether_source::secrets::{mask, mask_document};
+use bellwether_source::secrets::{is_in, mask, mask_document};
 use clap::ValueEnum;
 use console::Term;
 use parking_lot::Mutex;
@@ -81,6 +81,19 @@ pub(crate) fn panic(contract: &str, report: &str) {
 /// Prints an error with its causes.
 pub(crate) fn error(error: &anyhow::Error) {
     note(&format!("error: {error:#}"));
+}
+
+/// Masks the secrets in the message of each panic from now on.
+pub(crate) fn mask_panics() {
+    let unmasked = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |panic| {
+        let message = panic.to_string();
+        if is_in(&message) {
+            let _ = writeln!(std::io::stderr(), "{}", mask(&message));
+        } else {
+            unmasked(panic);
+        }
+    }));
 }
 
 /// Standard error for a log, which writes each line at once.

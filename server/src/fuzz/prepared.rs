@@ -226,7 +226,7 @@ impl Prepared {
                     has_failed |= is_confirmed && stops_the_run(&finding);
                 }
                 Ok(event) => {
-                    if let (Event::Worldless { build, contract, why, .. }, Some(builds)) = (&event, &mut self.builds) {
+                    if let (Event::Worldless { build, contract, .. }, Some(builds)) = (&event, &mut self.builds) {
                         builds.finalize(&build.awaited_by_setup(*contract));
                     }
                     problems.push(event);

@@ -3,7 +3,7 @@
 use super::{
     choices::{CompilerDiagnostics, Run},
     config::Config,
-    document::{self, DocumentNode, Value},
+    document::{DocumentNode, Value},
     exclude,
     level::Level,
     nearest::suggestion,

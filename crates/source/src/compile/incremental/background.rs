@@ -7,10 +7,10 @@ use crate::{
         batch::{Batch, Failures},
         cache::Cache,
         closures::FileId,
+        code_generation::CodeGeneration,
         graph::Graph,
         inlining::Inlining,
         solc::Solc,
-        standard_json::CodeGeneration,
     },
     project::{ProfileId, Project},
 };

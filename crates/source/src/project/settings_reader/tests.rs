@@ -64,6 +64,7 @@ fn everything() -> Config {
             reason: "meant".to_owned(),
             line: None,
         }]),
+        ..Config::default()
     }
 }
 

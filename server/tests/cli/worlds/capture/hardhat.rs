@@ -7,7 +7,7 @@ use crate::{
         executable, npm,
     },
 };
-use bellwether_world::recording::{Action, Recording, Step};
+use bellwether_world::recording::{Action, RecordedStep, Recording};
 use std::{env, ffi::OsString, path::Path, process::Command};
 
 const TWO: &str = "hardhat@2.29.1 ethers@6.17.0 @nomicfoundation/hardhat-ethers@3.1.3 \
@@ -69,7 +69,7 @@ pub(super) fn outline(recording: &Recording) -> String {
     lines.collect()
 }
 
-fn describe(recording: &Recording, step: &Step) -> String {
+fn describe(recording: &Recording, step: &RecordedStep) -> String {
     let mut words = Vec::new();
     match &step.action {
         Action::Deploy(deploy) => {
