@@ -1,6 +1,7 @@
 //! [`BaseRules`] learns the rules of the edited contracts on the base revision, and has a campaign check the edits against them.
 //!
-//! The base gets a campaign of its own, with its own tests as worlds. Its corpus is then attacked by a trial.
+//! The base gets a campaign of its own, with its own tests as worlds. Its corpus is then attacked by a trial, and judged by the
+//! oracles, since a rule may hold only because of a bug.
 
 use super::{
     revision::{Baseline, Job, is_written, without_via_ir},
@@ -10,6 +11,7 @@ use crate::deadline::Deadline;
 use bellwether_campaign::{Campaign, Pool, Round};
 use bellwether_fork::panics::{Activity, InternalError};
 use bellwether_fuzzer::{ContractSurvey, Options, work::SECOND};
+use bellwether_oracle::oracle;
 use bellwether_rules::{RuleSet, learn};
 use bellwether_search::tuning::overrides::rule_effort;
 use bellwether_source::{
@@ -27,8 +29,10 @@ use std::{
 /// The work of one round, and the rounds of search for each contract.
 const ROUND: u64 = SECOND / 4;
 const ROUNDS_PER_CONTRACT: usize = 8;
-/// The most rounds for all contracts of an edit.
-const MAX_ROUNDS: usize = 24;
+/// The rounds for each contract in which the oracles then judge that corpus.
+const JUDGING_ROUNDS_PER_CONTRACT: usize = 2;
+/// More contracts share the rounds of this many.
+const MAX_FULL_SHARES: usize = 3;
 /// The most contracts whose rules are learned at once. An edit of a shared base changes many.
 const MAX_CONTRACTS: usize = 6;
 /// The transactions without new coverage after which a contract's search ends.
@@ -154,39 +158,58 @@ impl BaseRules {
         resources: &Resources<'_>,
     ) -> BTreeMap<ContractId, Result<RuleSet, NotLearned>> {
         let now = Vec::from_iter(contracts.drain(..contracts.len().min(MAX_CONTRACTS)));
-        let mut results = BTreeMap::new();
         if now.is_empty() {
-            return results;
+            return BTreeMap::new();
         }
         let build = self.whole.clone().run((resources.compiler)());
         let in_build = |contract: ContractId| {
             let (file, name) = self.before.qualified_name(contract);
             build.find_contract(file, name)
         };
-        let campaign = self.search(&build, &now.iter().copied().filter_map(in_build).collect(), resources);
-        let surveys = campaign.as_ref().map(|campaign| campaign.survey().contracts);
-        let panicked = Vec::from_iter(campaign.iter().flat_map(Campaign::panicked));
-        for contract in now {
-            let rules = surveys.as_ref().map_err(|why| NotLearned::clone(why)).and_then(|surveys| {
-                if let Some(panicked) = panicked.iter().find(|it| Some(it.contract) == in_build(contract)) {
-                    return Err(NotLearned::Panic(panicked.error.clone()));
-                }
-                let survey = surveys.iter().find(|survey| Some(survey.harness.contract) == in_build(contract));
-                let survey = survey.filter(|survey| survey.executions > 0 && survey.given_up.is_none());
-                let survey = survey.ok_or_else(|| {
-                    NotLearned::Other(format!("it cannot be fuzzed at {}; add a test that deploys it", self.name))
-                })?;
-                let learn = || learn_from(survey, &self.cache, resources.may_go_on);
-                let learned = Activity::LearningRules.run(&survey.harness.compiled().name, learn);
-                learned.map_err(NotLearned::Panic)?.ok_or(NotLearned::NoTime)
-            });
-            results.insert(contract, rules);
-        }
-        results
+        let fuzzed = BTreeSet::from_iter(now.iter().copied().filter_map(in_build));
+        let campaign = match self.explore(&build, &fuzzed, resources) {
+            Ok(campaign) => campaign,
+            Err(why) => return now.into_iter().map(|contract| (contract, Err(why.clone()))).collect(),
+        };
+        let learn = |contract| (contract, self.learn(&campaign, in_build(contract), resources));
+        let learned = Vec::from_iter(now.into_iter().map(learn));
+
+        // The oracles come last, since their experiments would take work from the search that the rules depend on.
+        campaign.rebase(&build, &self.whole.project.config, 2);
+        let judged = run_rounds(&campaign, &fuzzed, JUDGING_ROUNDS_PER_CONTRACT, resources);
+        let surveys = campaign.survey().contracts;
+        let finish = |(contract, rules): (ContractId, Result<RuleSet, NotLearned>)| {
+            let mut rules = rules.and_then(|rules| judged.clone().map(|()| rules));
+            let survey = surveys.iter().find(|survey| Some(survey.harness.contract) == in_build(contract));
+            if let (Ok(rules), Some(survey)) = (&mut rules, survey) {
+                store_with_findings(rules, survey, &self.cache);
+            }
+            (contract, rules)
+        };
+        learned.into_iter().map(finish).collect()
     }
 
-    /// A campaign that has fuzzed some contracts of the whole base.
-    fn search(
+    /// `contract` is `None` if the whole base lacks it.
+    fn learn(
+        &self,
+        campaign: &Campaign,
+        contract: Option<ContractId>,
+        resources: &Resources<'_>,
+    ) -> Result<RuleSet, NotLearned> {
+        if let Some(panicked) = campaign.panicked().into_iter().find(|it| Some(it.contract) == contract) {
+            return Err(NotLearned::Panic(panicked.error));
+        }
+        let survey = campaign.survey().contracts.into_iter().find(|survey| Some(survey.harness.contract) == contract);
+        let survey = survey.filter(|survey| survey.executions > 0 && survey.given_up.is_none()).ok_or_else(|| {
+            NotLearned::Other(format!("it cannot be fuzzed at {}; add a test that deploys it", self.name))
+        })?;
+        let name = &survey.harness.compiled().name;
+        let learned = Activity::LearningRules.run(name, || rules_of(&survey, resources.may_go_on));
+        learned.map_err(NotLearned::Panic)?.ok_or(NotLearned::NoTime)
+    }
+
+    /// A campaign that has fuzzed some contracts of the whole base, without oracles.
+    fn explore(
         &self,
         build: &Arc<Build>,
         contracts: &BTreeSet<ContractId>,
@@ -212,32 +235,52 @@ impl BaseRules {
         if !(resources.may_go_on)() {
             return Err(NotLearned::NoTime);
         }
-        campaign.rebase(build, &self.whole.project.config, 1);
-        for _ in 0..MAX_ROUNDS.min(ROUNDS_PER_CONTRACT * contracts.len()) {
-            if !campaign.start_round(Round::Search(contracts.clone()), ROUND * rule_effort()) {
-                break;
-            }
-            loop {
-                let has_ended = campaign.ends_round_within(Deadline::TICK);
-                if !(resources.may_go_on)() {
-                    return Err(NotLearned::NoTime);
-                }
-                if has_ended {
-                    break;
-                }
-            }
-        }
+        campaign.rebase(build, &self.whole.project.config.clone().overlay(oracle::only(|_| false)), 1);
+        run_rounds(&campaign, contracts, ROUNDS_PER_CONTRACT, resources)?;
         Ok(campaign)
     }
 }
 
-/// Learns and caches the rules of a contract that a campaign has fuzzed. `None` if the work was ended.
-pub(crate) fn learn_from(survey: &ContractSurvey, cache: &RuleCache, may_go_on: &dyn Fn() -> bool) -> Option<RuleSet> {
+fn run_rounds(
+    campaign: &Campaign,
+    contracts: &BTreeSet<ContractId>,
+    per_contract: usize,
+    resources: &Resources<'_>,
+) -> Result<(), NotLearned> {
+    for _ in 0..per_contract * contracts.len().min(MAX_FULL_SHARES) {
+        if !campaign.start_round(Round::Search(contracts.clone()), ROUND * rule_effort()) {
+            break;
+        }
+        loop {
+            let has_ended = campaign.ends_round_within(Deadline::TICK);
+            if !(resources.may_go_on)() {
+                return Err(NotLearned::NoTime);
+            }
+            if has_ended {
+                break;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Learns and caches the rules of a contract that a campaign has fuzzed with its oracles, unless the work is ended.
+pub(crate) fn learn_from(survey: &ContractSurvey, cache: &RuleCache, may_go_on: &dyn Fn() -> bool) {
+    if let Some(mut rules) = rules_of(survey, may_go_on) {
+        store_with_findings(&mut rules, survey, cache);
+    }
+}
+
+/// `None` if the work was ended.
+fn rules_of(survey: &ContractSurvey, may_go_on: &dyn Fn() -> bool) -> Option<RuleSet> {
     let worlds = Some(survey.explored()).filter(|worlds| !worlds.is_empty())?;
     let (build, contract) = (&survey.harness.build, survey.harness.contract);
-    let mut rules = learn(&worlds, SEED, may_go_on)?;
-    rules.findings = survey.serious_findings().iter().map(|finding| finding.to_json("")).collect();
+    let rules = learn(&worlds, SEED, may_go_on)?;
     tracing::debug!("rules of {}: {}", build.contract(contract).name, rules.texts(build, contract).join("; "));
-    cache.store(build, contract, &rules);
     Some(rules)
+}
+
+fn store_with_findings(rules: &mut RuleSet, survey: &ContractSurvey, cache: &RuleCache) {
+    rules.findings = survey.serious_findings().iter().map(|finding| finding.to_json("")).collect();
+    cache.store(&survey.harness.build, survey.harness.contract, rules);
 }
