@@ -5,13 +5,14 @@ use crate::{
     model::{Discovery, Finding},
     revision::with_remedy,
 };
-use bellwether_evm::code::{Programs, predecessors, upgrade_layouts};
+use bellwether_evm::code::{Layout, Programs, predecessors, upgrade_layouts};
 use bellwether_oracle::witness::{BaseRevision, Checked, Skip, Witness};
 use bellwether_source::{
     compile::{Build, ContractId},
     project::{Config, Level, deployments::has_deployment_record},
 };
-use bellwether_world::harness::Harness;
+use bellwether_syntax::Tree;
+use bellwether_world::{harness::Harness, world::has_first_initializer};
 use std::sync::Arc;
 
 pub(super) const NOT_COMPARED: &str = "storage layout not compared";
@@ -32,9 +33,29 @@ impl Base<'_> {
     pub(super) fn shows_deployment(&self, current: &Build) -> bool {
         self.is_deployed || current.derived("deployment record", || has_deployment_record(&current.root))
     }
+
+    /// Whether the edit makes a contract upgradeable for the first time. Only a constructor has set up the storage of the old
+    /// version, so no proxy holds that storage.
+    pub(super) fn predates_proxy(&self, old: ContractId, after: &Harness) -> bool {
+        let is_implementation =
+            |build: &Build, id| [Layout::is_upgradeable(build, id), has_first_initializer(build, id)];
+        is_implementation(self.build, old) == [false; 2]
+            && is_implementation(&after.build, after.contract) == [true; 2]
+            && constructor_uses_storage(self.build, old)
+            && !self.shows_deployment(&after.build)
+    }
 }
 
-/// `NotApplicable` if the contract is new.
+fn constructor_uses_storage(build: &Build, contract: ContractId) -> bool {
+    let semantics = build.semantics();
+    let view = semantics.view(build.contract(contract));
+    let is_constructor = |member: &Tree<'_>| member.as_function().is_some_and(|it| it.is_constructor());
+    let is_stored = |member: &Tree<'_>| member.as_variable().is_some_and(|it| !it.is_constant() && !it.is_immutable());
+    let setup = view.reachable(view.members().filter(is_constructor));
+    view.members().filter(is_stored).any(|variable| setup.iter().any(|code| semantics.uses_variable(*code, variable)))
+}
+
+/// `NotApplicable` if the contract is new, or has just become upgradeable.
 pub(super) fn compare(
     base @ Base { build, programs, name: since, .. }: Base<'_>,
     after: &Arc<Harness>,
@@ -45,8 +66,8 @@ pub(super) fn compare(
         return Checked::Held(());
     }
     let old = match predecessor(build, after, since) {
-        Ok(Some(old)) => old,
-        Ok(None) => return Checked::NotApplicable,
+        Ok(Some(old)) if !base.predates_proxy(old, after) => old,
+        Ok(_) => return Checked::NotApplicable,
         Err(skip) => return Checked::Skipped(skip),
     };
     let layouts = upgrade_layouts([(&**build, &**programs, old), (&*after.build, &*after.programs, after.contract)]);

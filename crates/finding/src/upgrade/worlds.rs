@@ -84,6 +84,7 @@ impl LayoutChecks {
         }
         // The comparison of layouts reports a version that is not known.
         let (contract, current, name, doubt) = match base::predecessor(build, harness, name).ok()? {
+            Some(contract) if base.predates_proxy(contract, harness) => return None,
             Some(contract) => (contract, harness.contract, name.to_owned(), None),
             None => {
                 let OldVersion { contract: current, doubt, .. } = self.predecessor(harness)?;

@@ -174,3 +174,18 @@ fn a_helper_of_a_dependency_can_deploy_the_proxy() {
     let before = [("src/All.sol", all.as_str()), ("lib/kit/src/Kit.sol", helper), ("script/Deploy.s.sol", script)];
     assert_eq!(changed(&fuzz(&before, &[("src/All.sol", &shifted(&all))])), ["Two"]);
 }
+
+#[test]
+fn a_contract_that_becomes_upgradeable_has_no_earlier_layout() {
+    let old = "contract Fund { address public owner; constructor(address first) { owner = first; } }";
+    let new = "/// @custom:oz-upgrades\ncontract Fund { bool ready; address public owner;
+        function initialize(address first) external { require(!ready); ready = true; owner = first; } }";
+    let findings = |old: &str, settings| {
+        changed(&fuzz(&[("src/Fund.sol", old), ("bellwether.toml", settings)], &[("src/Fund.sol", new)])).len()
+    };
+    assert_eq!(findings(old, ""), 0);
+    assert_eq!(findings(old, "upgrade.from = 'HEAD'"), 1);
+    // These two could run behind a proxy.
+    assert_eq!(findings(&old.replace("constructor(address first)", "function claim(address first) public"), ""), 1);
+    assert_eq!(findings(&old.replace("constructor", "function initialize() public {} constructor"), ""), 1);
+}
