@@ -490,3 +490,18 @@ fn a_fix_that_restores_solvency_may_break_a_sum() {
     assert!(base.texts.iter().any(|text| text == "`sum(refunds) == received`"), "{:#?}", base.texts);
     assert_eq!(base.messages(&[("payable(msg.sender)", "delete refunds[msg.sender]; payable(msg.sender)")]), [""; 0]);
 }
+
+#[test]
+fn an_unedited_function_has_lost_no_update() {
+    let base = Base::of(
+        "pragma solidity ^0.8.20; contract Desk { uint orders; uint last;
+            function order(uint64 size) external { orders++; if (last < type(uint128).max) last += uint(size) + 1; }
+            /* New functions. */ }",
+    );
+    let edit = ("/* New functions. */", "function freeze() external { last = type(uint128).max; }");
+    assert_eq!(base.messages(&[edit]), [""; 0]);
+    assert_eq!(
+        base.messages(&[("last += uint(size) + 1;", "{}")]),
+        ["`order` no longer updates `last`, as it did at HEAD"]
+    );
+}

@@ -173,9 +173,10 @@ impl Replayer<'_> {
         if rule.is_about_access() && has_consent(builds, harness, sequence, &last) {
             return None;
         }
-        // Unedited code is not to blame for a state in which a rule was already broken.
+        // Unedited code has lost no update, and is not to blame for a state in which a rule was already broken.
+        let is_update = rule.own_update(&rules.terms[1]).is_some();
         let breaks_any = |call: &ObservedCall| rules.rules.iter().any(|[_, rule]| rule.is_broken_by(call));
-        if !ends_in_edit && calls.iter().flatten().any(breaks_any) {
+        if !ends_in_edit && (is_update || calls.iter().flatten().any(breaks_any)) {
             return None;
         }
         if edits.is_empty() {
