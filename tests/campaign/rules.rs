@@ -128,13 +128,21 @@ fn an_edit_names_the_rule_that_it_breaks() {
         ("totalStaked -= amount; delete", "delete", "`exit` breaks `sum(staked) == totalStaked`, which held at HEAD"),
         ("delete since[msg.sender];", "", "`exit` breaks the rule that `staked[…]` and `since[…]` are zero together"),
         ("require(!paused);", "", "while `paused` is true"),
-        ("deposited += msg.value", "deposited = msg.value", "`deposited`"),
         ("deposited += msg.value;", "", "`deposited`"),
         (" && block.timestamp < deadline", "", "`deadline`"),
     ] {
         let messages = BASE.messages(&[(old, new)]);
         assert!(matches!(&messages[..], [only] if only.contains(expected)), "{expected}: {messages:?}");
     }
+}
+
+#[test]
+fn of_two_values_that_move_together_only_the_wrong_one_is_reported() {
+    let (_sandbox, changes) = BASE.breaches(&[("deposited += msg.value", "deposited += 2 * msg.value")]);
+    assert_eq!(Vec::from_iter(changes.iter().map(|change| &change.name)), ["stake/same-amount-deposited"]);
+    let messages = BASE.messages(&[("deposited += msg.value", "deposited = msg.value")]);
+    assert!(messages.iter().any(|message| message.contains("`deposited` never falls")), "{messages:?}");
+    assert!(!messages.iter().any(|message| message.contains("raise `deposited`")), "{messages:?}");
 }
 
 #[test]

@@ -19,7 +19,7 @@ impl Rule {
             Form::PerKey(own) => broken
                 .filter_map(|rule| rule.as_equality())
                 .any(|equality| own.0.iter().all(|term| has_term(equality, *term))),
-            Form::Paired(own) => broken.any(|rule| rule.says_more_than(own)),
+            Form::Paired(own) => broken.clone().any(|rule| rule.says_more_than(own)) || blames_partner(own, broken),
             _ => false,
         }
     }
@@ -93,6 +93,17 @@ fn is_miscounted(solvency: &Comparison, equality: &Comparison, rules: &[&Rule], 
     counts_debt(solvency)
         && comparisons
             .any(|other| other.left == solvency.left && counts_debt(other) && other.holds(&call.after) == Some(true))
+}
+
+/// Whether the cause of a rule is the wrong value. Two values that should move by the same amount have a rule each, and the wrong one
+/// also disagrees with more others.
+fn blames_partner<'a>(own: &Paired, broken: impl Iterator<Item = &'a &'a Rule>) -> bool {
+    let blamed = Vec::from_iter(broken.filter_map(|rule| match &rule.0 {
+        Form::Paired(rule) if rule.scope == Scope::Contract => Some(rule.term),
+        _ => None,
+    }));
+    let rank = |term: TermId| (blamed.iter().filter(|other| **other == term).count(), term);
+    own.scope == Scope::Contract && rank(own.cause.term) > rank(own.term)
 }
 
 fn has_term(comparison: &Comparison, wanted: TermId) -> bool {
