@@ -116,11 +116,12 @@ impl Comparison {
         values.len() >= if is_bound { 1 } else { MIN_WITNESSES }
     }
 
-    /// Shares start at one for each asset, and part from it later. Ether that comes in shows nothing of that, since a payable
-    /// function takes any amount.
+    /// Shares start at one for each asset, and part from it later. Ether that comes in while a debt falls shows nothing of that,
+    /// since a payable function takes any amount.
     fn outpaces_debt(&self, terms: &Terms, call: &ObservedCall) -> bool {
         let Some((asset, debt)) = self.changes(call) else { return false };
-        let is_stray_ether = asset.is_positive() && matches!(terms.get(self.left).origin, Origin::Ether);
+        let is_ether = matches!(terms.get(self.left).origin, Origin::Ether);
+        let is_stray_ether = is_ether && asset.is_positive() && debt.is_negative();
         !is_stray_ether && !debt.is_zero() && asset.unsigned_abs() > debt.unsigned_abs()
     }
 
