@@ -42,7 +42,6 @@ fn every_setting_is_used() {
     let code = code();
     for setting in SETTINGS.iter().filter(|setting| !setting.key.starts_with("oracles.")) {
         let read = match setting.scope {
-            _ if setting.key.starts_with("diff.") => format!(".{}", setting.key),
             _ if setting.key.starts_with("fork.") => snake_case(setting.key).replace("fork_", "self."),
             Scope::Everywhere | Scope::User => format!(".{}", snake_case(setting.key)),
             // The extension reads editor settings by unprefixed name. Its LSP client library reads `trace.server`.

@@ -160,9 +160,10 @@ fn the_report_keeps_its_keys_and_old_reports_fit_the_schema() {
     for project in projects() {
         let old = read(&project.path("report.json"));
         // The search gets through every function of the samples, which would leave `never_succeeded` empty. And only a
-        // new finding has `elapsed_ms`.
+        // new finding has `elapsed_ms`. The unknown oracle fills `errors`.
         let closed = "pragma solidity ^0.8.20;\n\
             contract Closed { uint256 count; function add() external { require(count > 0, \"closed\"); count++; }\n\
+            // bellwether-ignore unknown: misspelt\n\
             function fail() external pure { assert(false); }\n\
             // bellwether-ignore assertion: intended\n\
             function failToo(bool yes) external pure { assert(!yes); } }";

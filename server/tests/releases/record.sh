@@ -57,7 +57,8 @@ git init --quiet && git add . && git -c user.name=test -c user.email=test@exampl
   document=$(jq -Rsc --arg uri "file://$PWD/Fees.sol" '{uri: $uri, languageId: "solidity", version: 1, text: .}' Fees.sol)
   send '"method":"textDocument/didOpen","params":{"textDocument":'"$document"'}'
   for id in $(seq 2 60); do
-    if compgen -G "$work/cache/projects/*/accepted-1.json" >/dev/null; then break; fi
+    # Before the first build, nothing is accepted.
+    if grep -qs Fees.sol "$work"/cache/projects/*/accepted-1.json; then break; fi
     sleep 2
     send '"id":'"$id"',"method":"workspace/executeCommand","params":{"command":"bellwether.acceptBehaviour","arguments":[]}'
   done
