@@ -84,8 +84,14 @@ impl Shown<'_> {
 
     pub(super) fn hover(&self, markdown: bool) -> String {
         let changes = self.changes.iter().enumerate().map(|(at, change)| {
-            let details = if markdown { change.details_as_markdown() } else { change.details() };
-            format!("{}\n\n{}", change.message, if at < MAX_IN_HOVER { &details } else { "" })
+            let details = if at >= MAX_IN_HOVER {
+                change.ignored.as_ref().map(|reason| format!("ignored: {reason}\n")).unwrap_or_default()
+            } else if markdown {
+                change.details_as_markdown()
+            } else {
+                change.details()
+            };
+            format!("{}\n\n{details}", change.message)
         });
         format!("Compared with {}: {}", self.baseline, changes.collect::<Vec<_>>().join("\n"))
     }
