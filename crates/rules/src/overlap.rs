@@ -11,7 +11,7 @@ use crate::{
 impl Rule {
     /// Whether its breach by a call only repeats that of a stronger one among the `rules`.
     pub fn repeats_breach(&self, rules: &[&Self], call: &ObservedCall) -> bool {
-        let mut broken = rules.iter().filter(|rule| rule.is_false_after(call));
+        let broken = rules.iter().filter(|rule| rule.is_false_after(call));
         match &self.0 {
             Form::Comparison(own) if own.operator == Operator::AtLeast => {
                 broken.filter_map(|rule| rule.as_equality()).any(|equality| is_miscounted(own, equality, rules, call))
