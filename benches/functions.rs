@@ -13,7 +13,6 @@ use bellwether_world::{
 };
 use std::{collections::BTreeSet, path::Path, process::ExitCode, sync::Arc};
 use support::{
-    Mode,
     report::{line, say},
 };
 
@@ -54,7 +53,7 @@ fn usage() -> ExitCode {
 
 /// Fuzzes a contract, and replays its corpus.
 fn effective_selectors(harness: &Arc<Harness>, transactions: u64) -> BTreeSet<Option<[u8; 4]>> {
-    let mut fuzzer = support::fuzzer(harness, Mode::Stateful, SEED);
+    let mut fuzzer = support::fuzzer(harness, SEED);
     fuzzer.run(&mut harness.executor(), transactions, transactions, &|| false);
     let mut executor = harness.executor();
     executor.set_detailed(true);

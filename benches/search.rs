@@ -6,7 +6,6 @@ mod support;
 use bellwether_source::project::Level;
 use std::{path::Path, process::ExitCode};
 use support::{
-    Mode,
     report::{line, say},
 };
 
@@ -34,7 +33,7 @@ fn main() -> ExitCode {
         let (harness, mut sums) = (support::harness_at(Path::new(folder), contract), vec![(0, 0); without.len()]);
         for (at, stage) in without.iter().enumerate() {
             for seed in FIRST_SEED..FIRST_SEED + seeds {
-                let mut fuzzer = support::fuzzer(&harness, Mode::Stateful, seed).without(stage);
+                let mut fuzzer = support::fuzzer(&harness, seed).without(stage);
                 fuzzer.run(&mut harness.executor(), transactions, transactions, &|| false);
                 let found = fuzzer.session().findings().iter().filter(|it| it.level <= Level::Warning).count();
                 for sum in [&mut sums[at], &mut totals[at]] {

@@ -4,8 +4,7 @@ use crate::{
     Wanted,
     suite::Case,
     support::{
-        self, Mode,
-        report::{parallel, probability, say},
+        self, report::{parallel, probability, say},
         statistics::{a12, mann_whitney, median},
     },
     without,
@@ -58,7 +57,7 @@ pub fn comparison(name: &str, wanted: &Wanted, mut line: impl FnMut(&str)) {
 /// Measures coverage for each seed, two at a time.
 fn taken(harness: &Arc<Harness>, techniques: Techniques, seeds: u64) -> Taken {
     let runs = parallel(seeds as usize, |number| {
-        let mut fuzzer = support::fuzzer_with(harness, Mode::Stateful, number as u64 + 1, techniques);
+        let mut fuzzer = support::fuzzer_with(harness, number as u64 + 1, techniques);
         let mut executor = harness.executor();
         AFTER.map(|after| {
             let left = after.saturating_sub(fuzzer.session().executions());

@@ -24,7 +24,7 @@ use bellwether_world::harness::Harness;
 use std::{process::ExitCode, sync::Arc};
 use suite::{CASES, Case, EXAMPLES};
 use support::{
-    Mode, Planted, Search,
+    Planted, Search,
     report::{line, parallel, probability, say},
     runs::Runs,
     statistics::{a12, mann_whitney, median},
@@ -151,7 +151,7 @@ fn without(name: &str) -> Techniques {
 }
 
 fn search(harness: &Arc<Harness>, case: Case, techniques: Techniques, seed: u64) -> Search {
-    let fuzzer = support::fuzzer_with(harness, Mode::Stateful, seed, techniques);
+    let fuzzer = support::fuzzer_with(harness, seed, techniques);
     let planted = Planted::of(harness);
     support::search(fuzzer, &mut harness.executor(), &planted, |executions, _| executions >= case.cap)
 }

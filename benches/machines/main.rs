@@ -21,7 +21,7 @@ use generator::{Machine, Part, generate};
 use rivals::Rivals;
 use std::{fs, io, path::Path, process::ExitCode, sync::Arc};
 use support::{
-    Mode, Planted,
+    Planted,
     arguments::Arguments,
     report::{exit_code, line},
     runs::Runs,
@@ -77,7 +77,7 @@ fn run() -> Result<(), String> {
         let harness = Arc::new(Harness::new(build.clone(), programs.clone(), id).map_err(|error| error.to_string())?);
         let first = searches.len();
         for seed in seeds.clone() {
-            let fuzzer = support::fuzzer(&harness, Mode::Stateful, seed);
+            let fuzzer = support::fuzzer(&harness, seed);
             searches.push(support::search(fuzzer, &mut harness.executor(), &Planted::of(&harness), |executions, _| {
                 executions >= cap
             }));

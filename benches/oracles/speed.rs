@@ -1,6 +1,6 @@
 //! The cost of the oracles: throughput with all of them, relative to `assertion` alone.
 
-use crate::support::{Mode, fuzzer_judged, harness, report::line, statistics::median};
+use crate::support::{fuzzer_judged, harness, report::line, statistics::median};
 use bellwether_evm::code::Programs;
 use bellwether_oracle::oracle::OracleMeta;
 use bellwether_source::project::{Config, Level, Project};
@@ -81,7 +81,7 @@ fn products(root: &Path, wanted: impl Fn(&str) -> bool) -> Vec<Arc<Harness>> {
 /// For each setting, thousands of transactions in a second, and the number of transactions that triage ran meanwhile.
 fn rates(harness: &Arc<Harness>, configs: [&Config; 2], seed: u64, transactions: u64) -> [(f64, u64); 2] {
     let mut runs = configs
-        .map(|it| (fuzzer_judged(harness, Mode::Stateful, seed, it.clone()), harness.executor(), 0, Duration::ZERO));
+        .map(|it| (fuzzer_judged(harness, seed, it.clone()), harness.executor(), 0, Duration::ZERO));
     for turn in 1..=transactions.div_ceil(TURN) {
         for (fuzzer, executor, spent, time) in &mut runs {
             let (due, started) = ((turn * TURN).min(transactions).saturating_sub(*spent), Instant::now());

@@ -54,36 +54,19 @@ pub fn harness_at(root: &Path, contract: &str) -> Arc<Harness> {
     Arc::new(Harness::new(build, programs, id).expect("it can be linked"))
 }
 
-/// Which sequences the loop makes.
-#[derive(Clone, Copy)]
-pub enum Mode {
-    /// Every sequence is one call from a deployed state.
-    Stateless,
-    /// Sequences of any length.
-    Stateful,
-}
-
 /// A fuzzer in a new session.
-pub fn fuzzer(harness: &Arc<Harness>, mode: Mode, seed: u64) -> Fuzzer {
-    fuzzer_with(harness, mode, seed, Techniques::default())
+pub fn fuzzer(harness: &Arc<Harness>, seed: u64) -> Fuzzer {
+    fuzzer_with(harness, seed, Techniques::default())
 }
 
 /// The same, with only these techniques.
-pub fn fuzzer_with(harness: &Arc<Harness>, mode: Mode, seed: u64, techniques: Techniques) -> Fuzzer {
-    worker(session(harness, seed).with_techniques(techniques), mode)
+pub fn fuzzer_with(harness: &Arc<Harness>, seed: u64, techniques: Techniques) -> Fuzzer {
+    Fuzzer::new(Arc::new(session(harness, seed).with_techniques(techniques)), 0)
 }
 
 /// The same, with the oracles that these settings enable.
-pub fn fuzzer_judged(harness: &Arc<Harness>, mode: Mode, seed: u64, config: Config) -> Fuzzer {
-    worker(Session::new(harness.clone(), config, seed, 1, Arc::new(|_| {})), mode)
-}
-
-fn worker(session: Session, mode: Mode) -> Fuzzer {
-    let fuzzer = Fuzzer::new(Arc::new(session), 0);
-    match mode {
-        Mode::Stateless => fuzzer.stateless(),
-        Mode::Stateful => fuzzer,
-    }
+pub fn fuzzer_judged(harness: &Arc<Harness>, seed: u64, config: Config) -> Fuzzer {
+    Fuzzer::new(Arc::new(Session::new(harness.clone(), config, seed, 1, Arc::new(|_| {}))), 0)
 }
 
 /// A fuzzer in a new session, with these tuning parameters.

@@ -125,7 +125,7 @@ impl Executor {
         Self::build(programs, version, true)
     }
 
-    /// An executor without instruments, to measure what they cost.
+    /// An executor without instruments, to check that they change no result.
     pub fn bare(programs: Arc<Programs>, version: EvmVersion) -> Self {
         Self::build(programs, version, false)
     }

@@ -92,13 +92,6 @@ impl Fuzzer {
         hard - budget.left()
     }
 
-    /// Keeps only the states right after deployment, so that every sequence is one call.
-    #[must_use]
-    pub fn stateless(mut self) -> Self {
-        self.cx.max_depth = 0;
-        self
-    }
-
     /// Continues in the session of the next build, which runs the same code. Findings and coverage that came too late for the
     /// hand-over are merged into it.
     pub fn migrate_to(&mut self, session: Arc<Session>) {
