@@ -112,10 +112,6 @@ impl Experiments {
         }
     }
 
-    pub(super) fn has_due(&self) -> bool {
-        !self.backlog.is_empty() && !self.is_closed()
-    }
-
     /// The next call of the backlog. Those of its candidates that again find no room may return to it.
     pub(super) fn take_due(&mut self) -> Option<(Arc<State>, Transaction)> {
         if self.is_closed() {

@@ -67,6 +67,13 @@ impl Fuzzer {
             let stepped = catch(|| {
                 self.stages.step(&mut self.cx, executor, &mut budget);
                 self.cx.check_properties(executor, &mut budget);
+                // A call whose experiments had to wait may be rare, so the search cannot be trusted to repeat it.
+                while !budget.is_spent()
+                    && let Some((state, call)) = self.cx.experiments.take_due()
+                {
+                    budget.spend();
+                    self.cx.run_and_judge(executor, &state, &call);
+                }
             });
             let spent = before - budget.left();
             self.cx.clock += spent;

@@ -3,7 +3,6 @@
 
 mod answer;
 mod attack;
-mod backlog;
 mod call_from_state;
 mod confirm_states;
 mod constructor;
@@ -75,7 +74,6 @@ impl Stages {
             ("sign", Box::new(sign::Sign::of(cx))),
             ("short-attacks", Box::new(short_attacks::ShortAttacks)),
             ("attack", Box::new(attack::Attack)),
-            ("backlog", Box::new(backlog::Backlog)),
             ("counters", Box::new(counters::Counters::of(cx))),
             ("unblock", Box::new(unblock::Unblock::of(cx))),
             ("search", Box::new(search::JustMissed::new(&cx.session.tuning))),
