@@ -31,7 +31,7 @@ use bellwether_fuzzer::Options;
 use bellwether_report::{Report, ReportedFinding};
 use bellwether_source::{
     compile::{Timeouts, Toolchain},
-    project::read_any_encoding,
+    project::read_unicode,
 };
 use budget::Budget;
 use known::{Baseline, known, old_findings};
@@ -207,7 +207,7 @@ fn write_findings(findings: &[ReportedFinding], folder: &Path) -> Result<()> {
     std::fs::create_dir_all(folder).with_context(|| format!("{} cannot be made", folder.display()))?;
     for reported in findings {
         let file = folder.join(format!("{}.json", reported.finding.id));
-        let existing = read_any_encoding(&file).ok().and_then(|text| serde_json::from_str(&text).ok());
+        let existing = read_unicode(&file).ok().and_then(|text| serde_json::from_str(&text).ok());
         if let Some(Err(newer)) = existing.map(|json| check_format(&json, Saved::NEWEST_FORMAT)) {
             output::note(&format!("warning: {} is not replaced: it {newer}", file.display()));
             continue;

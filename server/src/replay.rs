@@ -9,7 +9,7 @@ use bellwether_fuzzer::verdict::{Checked, Skip};
 use bellwether_oracle::oracle::{self, OracleSet};
 use bellwether_source::{
     compile::{Build, Compiler, SetupFact, cache_folder},
-    project::{Project, read_any_encoding},
+    project::{Project, read_unicode},
 };
 use bellwether_world::{
     harness::{Harness, ProxyWorld},
@@ -223,7 +223,7 @@ impl Replayed {
 }
 
 pub(crate) fn read(file: &Path) -> Result<Saved> {
-    let text = read_any_encoding(file).with_context(|| format!("{} cannot be read", file.display()))?;
+    let text = read_unicode(file).with_context(|| format!("{} cannot be read", file.display()))?;
     let json = serde_json::from_str(&text).with_context(|| format!("{} is not JSON", file.display()))?;
     Saved::read(&json).with_context(|| file.display().to_string())
 }

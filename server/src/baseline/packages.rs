@@ -2,7 +2,7 @@
 
 use crate::repository::{Repository, top_of};
 use anyhow::Result;
-use bellwether_source::project::{FileIdentity, decode_any_encoding, read_any_encoding};
+use bellwether_source::project::{FileIdentity, decode_unicode, read_unicode};
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -26,7 +26,7 @@ impl Manifests {
             is_manifest(&file) && file.parent().is_some_and(|folder| root.path().starts_with(folder))
         };
         let files = whole.tree(commit, is_wanted)?.files.into_iter();
-        Ok(Self(files.map(|(name, bytes)| (top.join(name), decode_any_encoding(&bytes).unwrap_or_default())).collect()))
+        Ok(Self(files.map(|(name, bytes)| (top.join(name), decode_unicode(&bytes).unwrap_or_default())).collect()))
     }
 
     /// The folders of the packages that hold one of these files and had another version, each with the package's name.
@@ -34,7 +34,7 @@ impl Manifests {
         let installed = BTreeSet::from_iter(files.into_iter().filter_map(package_of));
         let mut changed = BTreeMap::new();
         for (file, then) in &self.0 {
-            let now = read_any_encoding(file).ok();
+            let now = read_unicode(file).ok();
             if now.as_ref() == Some(then) {
                 continue;
             }
@@ -113,7 +113,7 @@ pub(super) fn package_of(file: &Path) -> Option<(PathBuf, String)> {
 
 /// Whether the text of one of the locked versions names that of the package in `folder`.
 fn is_installed(locked: &BTreeSet<String>, folder: &Path) -> bool {
-    let text = read_any_encoding(&folder.join(PACKAGE)).unwrap_or_default();
+    let text = read_unicode(&folder.join(PACKAGE)).unwrap_or_default();
     let package: Value = serde_json::from_str(&text).unwrap_or_default();
     let mut words = locked.iter().flat_map(|version| version.split(['"', '\'', '@', '/', ':', '(', ' ']));
     words.any(|word| package["version"] == word)

@@ -1,6 +1,6 @@
 //! Reconstructs a project's remappings and compiler settings from its earlier configuration files.
 
-use bellwether_source::project::{FileIdentity, Project, SolcChoice, read_any_encoding};
+use bellwether_source::project::{FileIdentity, Project, SolcChoice, read_unicode};
 use std::{collections::BTreeMap, fs, path::Path};
 
 /// The files that decide how sources are compiled.
@@ -36,7 +36,7 @@ pub(super) fn with_configuration(project: &Project, earlier: &Configuration) -> 
 }
 
 fn current(root: &Path) -> Configuration {
-    files().filter_map(|name| Some((name.to_owned(), read_any_encoding(&root.join(name)).ok()?))).collect()
+    files().filter_map(|name| Some((name.to_owned(), read_unicode(&root.join(name)).ok()?))).collect()
 }
 
 /// The project that a configuration describes, with its remappings as seen from `root`.

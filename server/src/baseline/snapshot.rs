@@ -5,7 +5,7 @@
 use super::differences::{Differences, in_real_root};
 use crate::repository::Repository;
 use anyhow::{Context, Result};
-use bellwether_source::project::{DotenvFiles, FileIdentity, MAX_MIB, Project, decode_any_encoding, read_any_encoding};
+use bellwether_source::project::{DotenvFiles, FileIdentity, MAX_MIB, Project, decode_unicode, read_unicode};
 use std::{
     fs, io,
     path::{Path, PathBuf},
@@ -107,7 +107,7 @@ impl<'a> Writer<'a> {
             {
                 fs::create_dir_all(folder)?;
                 if DotenvFiles::is_dotenv(file) {
-                    self.dotenv.add(copy, decode_any_encoding(content).unwrap_or_default());
+                    self.dotenv.add(copy, decode_unicode(content).unwrap_or_default());
                 } else {
                     fs::write(&copy, content)?;
                 }
@@ -138,7 +138,7 @@ impl<'a> Writer<'a> {
                     self.fill(&path, &below)?;
                 }
             } else if DotenvFiles::is_dotenv(&path) && path.is_file() && self.is_own(&path) {
-                self.dotenv.add(copy, read_any_encoding(&path).unwrap_or_default());
+                self.dotenv.add(copy, read_unicode(&path).unwrap_or_default());
             } else if metadata.is_file() && path.starts_with(&self.root) && metadata.len() <= MAX_MIB << 20 {
                 // An unreadable file stays so.
                 fs::copy(&path, &copy).map(drop).or_else(|_| self.link(&path, &copy))?;

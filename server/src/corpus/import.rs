@@ -10,7 +10,7 @@ use bellwether_search::corpus::{
     formats::{Adopted, Adoption, ForeignCall, read},
     store::CorpusStore,
 };
-use bellwether_source::project::{MAX_MIB, decode_any_encoding, read_bytes};
+use bellwether_source::project::{MAX_MIB, decode_unicode, read_bytes};
 use bellwether_world::harness::Harness;
 use flate2::read::GzDecoder;
 use std::{
@@ -130,7 +130,7 @@ fn collect(path: &Path, files: &mut Vec<PathBuf>) -> std::io::Result<()> {
 }
 
 /// Parses the calls in a file. The extension says nothing: forge's failure files have none, and Echidna writes text
-/// reports beside its sequences. So non-JSON files are skipped silently, and invalid JSON files with a warning.
+/// reports beside its sequences. So other text is skipped silently, and invalid JSON or binary data with a warning.
 fn sequence(file: &Path) -> Option<Vec<ForeignCall>> {
     let warn = |problem: &str| output::note(&format!("warning: {}: left out: {problem}", file.display()));
     let text = text(file).inspect_err(|problem| warn(&problem.to_string())).ok()?;
@@ -158,5 +158,5 @@ fn text(file: &Path) -> Result<String> {
         }
         bytes = unpacked;
     }
-    Ok(decode_any_encoding(&bytes).unwrap_or_else(|| String::from_utf8_lossy(&bytes).into_owned()))
+    Ok(decode_unicode(&bytes)?)
 }

@@ -11,7 +11,7 @@ use bellwether_finding::{Finding, Saved, check_format};
 use bellwether_report::Known;
 use bellwether_source::{
     compile::{BuildInputs, Toolchain},
-    project::{Project, read_any_encoding},
+    project::{Project, read_unicode},
 };
 use serde_json::Value;
 use std::{
@@ -39,7 +39,7 @@ impl Baseline {
         let (mut ids, mut suites) = (BTreeSet::new(), BTreeSet::new());
         for file in files {
             let in_file = || format!("--baseline {}", file.display());
-            let text = read_any_encoding(&file).with_context(|| format!("{}: cannot be read", in_file()))?;
+            let text = read_unicode(&file).with_context(|| format!("{}: cannot be read", in_file()))?;
             let json: Value = serde_json::from_str(&text).with_context(|| format!("{}: is not JSON", in_file()))?;
             let listed = ["findings", "ignored"].into_iter().filter_map(|key| json[key].as_array()).flatten();
             for finding in listed.chain([&json]) {

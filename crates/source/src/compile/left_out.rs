@@ -11,7 +11,7 @@ use super::{
     solc::NO_ANSWER,
     wrappers::{is_wrapper, not_fuzzed},
 };
-use crate::project::{FileRole, Project, read_any_encoding};
+use crate::project::{FileRole, Project, read_unicode};
 use bellwether_syntax::Span;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -238,7 +238,7 @@ fn package_of(target: &str) -> String {
 
 /// The folder of a git submodule that was not fetched and would hold the package, or the file that the import is remapped to.
 fn submodule(root: &Path, package: &str, place: &str) -> Option<String> {
-    let modules = read_any_encoding(&root.join(".gitmodules")).ok()?;
+    let modules = read_unicode(&root.join(".gitmodules")).ok()?;
     let folders = modules.lines().filter_map(|line| line.trim().strip_prefix("path")?.trim().strip_prefix('='));
     let is_empty = |folder: &Path| folder.read_dir().map_or(true, |mut entries| entries.next().is_none());
     folders
@@ -253,7 +253,7 @@ const FOUNDRY_LIBRARIES: [(&str, &str); 2] = [("forge-std", "foundry-rs/forge-st
 
 /// The advice for a package that is not installed. A remapping may lead its import to another file.
 fn install(root: &Path, package: &str, remapped_to: Option<&str>) -> String {
-    let manifest = read_any_encoding(&root.join("package.json")).unwrap_or_default();
+    let manifest = read_unicode(&root.join("package.json")).unwrap_or_default();
     let listed = manifest.contains(&format!("\"{package}\""));
     let (add, all) = if root.join("yarn.lock").is_file() {
         ("yarn add --dev", "yarn install")
@@ -317,7 +317,5 @@ mod tests {
         assert_eq!(found("@openzeppelin/contracts", "lib/oz/contracts/A.sol").as_deref(), Some("lib/oz"));
         assert_eq!(found("full", "lib/full/src/A.sol"), None, "it is there, and lacks this file");
         assert_eq!(found("other", "other/A.sol"), None);
-        std::fs::write(root.join(".gitmodules"), b"# Caf\xe9\n[submodule \"b\"]\n\tpath = lib/oz\n").unwrap();
-        assert_eq!(found("oz", "oz/A.sol").as_deref(), Some("lib/oz"));
     }
 }

@@ -183,40 +183,37 @@ impl DocumentNode {
     }
 }
 
-/// Reads a configuration file as editors and shells save it: UTF-8, UTF-16 with a byte-order mark, or else Latin-1.
+/// As [`read_unicode`], with the size limit of a configuration file.
 pub(super) fn read(file: &Path) -> io::Result<String> {
     if std::fs::metadata(file)?.len() > MAX_CONFIG_MIB << 20 {
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, format!("it is larger than {MAX_CONFIG_MIB} MiB")));
     }
-    read_any_encoding(file)
+    read_unicode(file)
 }
 
-/// Reads a regular file of at most [`MAX_MIB`](super::MAX_MIB) in UTF-8, UTF-16 with a byte-order mark, or else Latin-1.
-/// PowerShell's `>` writes UTF-16 or a byte-order mark.
+/// Reads a regular file of at most [`MAX_MIB`](super::MAX_MIB), and decodes it with [`decode_unicode`].
 ///
 /// # Errors
 ///
-/// If it cannot be read, or is no text.
-pub fn read_any_encoding(file: &Path) -> io::Result<String> {
-    let text = decode_any_encoding(&read_bytes(file)?);
-    text.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "it is not UTF-8 text"))
+/// If it cannot be read or decoded.
+pub fn read_unicode(file: &Path) -> io::Result<String> {
+    // Callers that only look for a hint discard the error.
+    decode_unicode(&read_bytes(file)?).inspect_err(|error| tracing::warn!("{}: {error}", file.display()))
 }
 
-/// Decodes as [`read_any_encoding`] does. `None` if the bytes are no text.
-pub fn decode_any_encoding(bytes: &[u8]) -> Option<String> {
-    let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
-        let (pairs, rest) = bytes.as_chunks();
-        let text: Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit)).collect();
-        text.ok().filter(|_| rest.is_empty())
-    };
-    let text = match bytes {
-        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        [0xef, 0xbb, 0xbf, rest @ ..] | rest => {
-            Some(str::from_utf8(rest).map_or_else(|_| rest.iter().copied().map(char::from).collect(), str::to_owned))
-        }
-    };
-    text.filter(|text| !text.contains('\0'))
+/// Decodes UTF-8, or UTF-16 with a byte-order mark, which PowerShell's `>` writes. The mark is dropped, so offsets into the
+/// text are not those of the bytes.
+///
+/// # Errors
+///
+/// If the bytes have another encoding, or are no text.
+pub fn decode_unicode(bytes: &[u8]) -> io::Result<String> {
+    let (text, _, is_malformed) = encoding_rs::UTF_8.decode(bytes);
+    // UTF-32, and UTF-16 without a mark, decode to text with NULs.
+    if is_malformed || text.contains('\0') {
+        return Err(io::Error::new(io::ErrorKind::InvalidData, "it is not UTF-8 text (save it as UTF-8)"));
+    }
+    Ok(text.into_owned())
 }
 
 fn from_table(table: &DeTable<'_>, breaks: &[usize]) -> Value {
@@ -285,6 +282,16 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn utf8_and_marked_utf16_are_decoded_and_other_encodings_are_refused() {
+        for bytes in [&b"\xc3\xa9\r\n"[..], b"\xef\xbb\xbf\xc3\xa9\r\n", b"\xff\xfe\xe9\0\r\0\n\0", b"\xfe\xff\0\xe9\0\r\0\n"] {
+            assert_eq!(decode_unicode(bytes).unwrap(), "é\r\n", "{bytes:?}");
+        }
+        for bytes in [&b"caf\xe9"[..], b"a\0b\0", b"\xff\xfea", b"\xff\xfe\0\0a\0\0\0"] {
+            assert_eq!(decode_unicode(bytes).unwrap_err().to_string(), "it is not UTF-8 text (save it as UTF-8)");
+        }
+    }
 
     #[test]
     fn values_have_line_numbers() {

@@ -19,7 +19,7 @@ pub enum ProjectError {
         path: PathBuf,
     },
     /// A configuration file is there, but cannot be read as text.
-    #[error("{}: cannot be read: {source}; make it a readable UTF-8 file, or remove it", file.display())]
+    #[error("{}: cannot be read: {source}; fix it, or remove it", file.display())]
     Unreadable {
         /// The file, absolute.
         file: PathBuf,

@@ -1,7 +1,7 @@
 //! Hints at the solc release of a project that pins none, from its `package.json`, its Truffle configuration and its
 //! old artifacts. Nothing is executed.
 
-use super::{document::read_any_encoding, javascript, model::Project};
+use super::{document::read_unicode, javascript, model::Project};
 use semver::Version;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -26,7 +26,7 @@ fn release(text: &str) -> Option<Version> {
 }
 
 fn json(file: &Path) -> Option<Value> {
-    serde_json::from_str(&read_any_encoding(file).ok()?).ok()
+    serde_json::from_str(&read_unicode(file).ok()?).ok()
 }
 
 fn from_package_json(root: &Path) -> Option<Version> {

@@ -82,7 +82,7 @@ use self::{
 pub use self::{
     choices::{CompilerDiagnostics, Run},
     config::Config,
-    document::{decode_any_encoding, read_any_encoding},
+    document::{decode_unicode, read_unicode},
     dotenv::DotenvFiles,
     error::ProjectError,
     exclude::check as check_glob,
@@ -334,7 +334,7 @@ impl Project {
                 self.apply_overrides(config);
             }
             Err(error) => {
-                let message = format!("cannot be read: {error}; make it a readable UTF-8 file (it is ignored)");
+                let message = format!("cannot be read: {error}; it is ignored until that is fixed");
                 self.warnings.push(ProjectWarning { file: Some(file), line: None, message });
             }
         }

@@ -2,7 +2,7 @@
 //! the package's `exports`.
 
 use super::{
-    document::{self, read_any_encoding},
+    document::{self, read_unicode},
     model::Project,
     paths::{is_in_node_modules, resolve},
     warning::ProjectWarning,
@@ -67,7 +67,7 @@ pub(super) fn check_manifest(root: &Path) -> Option<ProjectWarning> {
     if !file.is_file() {
         return None;
     }
-    let (line, problem) = match read_any_encoding(&file) {
+    let (line, problem) = match read_unicode(&file) {
         Ok(text) => {
             let error = serde_json::from_str::<Value>(&text).err()?;
             (Some(error.line()), format!("is not valid JSON: {error}"))
@@ -79,7 +79,7 @@ pub(super) fn check_manifest(root: &Path) -> Option<ProjectWarning> {
 }
 
 fn manifest(package: &Path) -> Option<Value> {
-    serde_json::from_str(&read_any_encoding(&package.join("package.json")).ok()?).ok()
+    serde_json::from_str(&read_unicode(&package.join("package.json")).ok()?).ok()
 }
 
 /// Resolves a subpath through `exports`: an exact entry, or else the pattern with the longest prefix.
@@ -109,16 +109,22 @@ mod tests {
     use crate::project::tree::Tree;
 
     #[test]
-    fn a_manifest_is_read_in_any_encoding() {
-        let versions = br#""devDependencies": {"hardhat": "^3.0.1", "solc": "0.8.19"}}"#;
-        for start in [&b"\xef\xbb\xbf{"[..], &b"{\"author\": \"Ren\xe9\", "[..]] {
-            let tree = Tree::new("//- A.sol");
-            std::fs::write(tree.path("package.json"), [start, &versions[..]].concat()).unwrap();
-            let project = tree.load("");
-            assert_eq!(major_version(tree.root(), "hardhat"), Some(3));
-            assert_eq!(project.compiler_hints(), [semver::Version::new(0, 8, 19)]);
-            assert_eq!(project.warnings, []);
-        }
+    fn a_manifest_may_have_a_byte_order_mark() {
+        let versions = r#"{"devDependencies": {"hardhat": "^3.0.1", "solc": "0.8.19"}}"#;
+        let tree = Tree::new(&format!("//- package.json\n\u{feff}{versions}"));
+        let project = tree.load("");
+        assert_eq!(major_version(tree.root(), "hardhat"), Some(3));
+        assert_eq!(project.compiler_hints(), [semver::Version::new(0, 8, 19)]);
+        assert_eq!(project.warnings, []);
+    }
+
+    #[test]
+    fn a_manifest_in_latin_1_is_reported() {
+        let tree = Tree::new("//- A.sol");
+        std::fs::write(tree.path("package.json"), b"{\"author\": \"Ren\xe9\"}").unwrap();
+        let warning = "package.json: cannot be read: it is not UTF-8 text (save it as UTF-8); the versions that it names \
+                       are ignored until that is fixed";
+        assert_eq!(tree.show_warnings(&tree.load("")), [warning]);
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! The files that describe a project's upgrades: the network manifests of OpenZeppelin's upgrades plugins, and scripts.
 //! No link is followed out of the project, and nothing is executed.
 
-use super::{document::read_any_encoding, environment::Environment, regular_file::read_bytes, warning::ProjectWarning};
+use super::{document::read_unicode, environment::Environment, regular_file::read_bytes, warning::ProjectWarning};
 use serde::Deserialize;
 use std::{
     collections::BTreeMap,
@@ -95,7 +95,7 @@ pub fn deployed_layouts(manifest: &Path) -> Result<Vec<DeployedLayout>, String> 
         impls: serde_json::Map<String, serde_json::Value>,
     }
     let read = || -> Result<_, Box<dyn std::error::Error>> {
-        let Manifest { impls } = serde_json::from_str(&read_any_encoding(manifest)?)?;
+        let Manifest { impls } = serde_json::from_str(&read_unicode(manifest)?)?;
         let layouts = impls.values().map(|it| DeployedLayout::deserialize(&it["layout"]));
         let layouts: Vec<_> = layouts.collect::<Result<_, _>>()?;
         match layouts.iter().find_map(DeployedLayout::undefined_type) {

@@ -66,7 +66,7 @@ impl Remappings {
                     }
                 }
             }
-            Err(error) => warn(None, format!("cannot be read: {error}; make it a readable UTF-8 file (it is ignored)")),
+            Err(error) => warn(None, format!("cannot be read: {error}; it is ignored until that is fixed")),
         }
     }
 

@@ -125,7 +125,7 @@ fn binary_config_files_are_reported() {
 
     std::fs::write(tree.path("foundry.toml"), b"\xff\xfe\x00").unwrap();
     let error = Project::load_with_variables(&tree.path(""), None, [].into(), &SETTINGS).unwrap_err();
-    assert!(error.to_string().ends_with("; make it a readable UTF-8 file, or remove it"), "{error}");
+    assert!(error.to_string().ends_with("(save it as UTF-8); fix it, or remove it"), "{error}");
 }
 
 /// The test folder and the warnings, with paths relative to the tree.

@@ -5,7 +5,7 @@ use super::{
     expression::Expression,
     parser::{Parsed, parse},
 };
-use crate::project::{DocumentNode, Project, read_any_encoding};
+use crate::project::{DocumentNode, Project, read_unicode};
 use std::cell::OnceCell;
 use walkdir::{DirEntry, WalkDir};
 
@@ -138,7 +138,7 @@ fn project_files(project: &Project) -> Vec<MacroFile> {
     let mut files = Vec::new();
     for entry in walk.filter_entry(is_searched).flatten() {
         if is_macro_file(&entry) {
-            files.push(MacroFile::new(project.relative(entry.path()), read_any_encoding(entry.path())));
+            files.push(MacroFile::new(project.relative(entry.path()), read_unicode(entry.path())));
         }
     }
     files

@@ -1,7 +1,7 @@
 //! Where a project keeps its recordings, and how they are read and written.
 
 use super::format::{FORMAT, Recording};
-use bellwether_source::project::read_any_encoding;
+use bellwether_source::project::read_unicode;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::BTreeMap,
@@ -49,7 +49,7 @@ impl Recording {
     ///
     /// If it cannot be read, and as [`Self::parse`].
     pub fn read(file: &Path) -> Result<Self, RecordingError> {
-        Self::parse(&read_any_encoding(file).map_err(|error| RecordingError::Unreadable(error.to_string()))?)
+        Self::parse(&read_unicode(file).map_err(|error| RecordingError::Unreadable(error.to_string()))?)
     }
 
     /// Parses a file's text. In the result, parents precede their children and every contract key resolves.
@@ -62,7 +62,6 @@ impl Recording {
         struct Header {
             format: u32,
         }
-        let text = text.trim_start_matches('\u{feff}');
         let damaged = |error: serde_json::Error| RecordingError::Damaged(error.to_string());
         let Header { format } = serde_json::from_str(text).map_err(damaged)?;
         if !(1..=FORMAT).contains(&format) {

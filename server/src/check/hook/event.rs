@@ -1,6 +1,7 @@
 //! A [`HookEvent`] is what Claude Code writes to a hook's standard input. The fields follow `sdk.d.ts` of the agent SDK 0.3.358.
 
 use anyhow::{Context, Result, bail};
+use bellwether_source::project::decode_unicode;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::{
@@ -58,9 +59,9 @@ impl HookEvent {
         if input.is_terminal() {
             bail!(REMEDY);
         }
-        let mut text = String::new();
-        input.take(MAX_EVENT_BYTES).read_to_string(&mut text).context(REMEDY)?;
-        serde_json::from_str(text.trim_start_matches('\u{feff}')).context(REMEDY)
+        let mut bytes = Vec::new();
+        input.take(MAX_EVENT_BYTES).read_to_end(&mut bytes).context(REMEDY)?;
+        serde_json::from_str(&decode_unicode(&bytes).context(REMEDY)?).context(REMEDY)
     }
 
     /// Identifies the session's main agent, or one of its subagents.

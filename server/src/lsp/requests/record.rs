@@ -6,7 +6,7 @@ use crate::lsp::{
     project::build::Compiled,
     view::View,
 };
-use bellwether_source::project::{Project, read_any_encoding};
+use bellwether_source::project::{Project, read_unicode};
 use serde_json::{Value, json};
 use std::{
     io::{self, BufRead, BufReader},
@@ -67,7 +67,7 @@ impl TestRun {
         if !Project::HARDHAT_CONFIGS.iter().any(|name| root.join(name).is_file()) {
             return Err(format!("{} is not a Hardhat project", root.display()));
         }
-        let manifest = read_any_encoding(&root.join("package.json")).unwrap_or_default();
+        let manifest = read_unicode(&root.join("package.json")).unwrap_or_default();
         let manifest: Value = serde_json::from_str(&manifest).unwrap_or_default();
         // The script may also be npm's placeholder or forge.
         let has_script = manifest["scripts"]["test"]

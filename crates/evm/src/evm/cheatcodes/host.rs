@@ -1,7 +1,7 @@
 //! File system access control. A cheatcode reads a path only in a trusted workspace, and only within `fs_permissions`.
 
 use super::{cheatcode::CheatCall, error::CheatError};
-use bellwether_source::project::{HostAccess, HostInput, read_bytes};
+use bellwether_source::project::{HostAccess, HostInput, decode_unicode, read_bytes};
 use std::{
     io::ErrorKind,
     path::{Component, Path, PathBuf},
@@ -73,7 +73,8 @@ pub(super) fn read_text(call: &mut CheatCall<'_>, path: &str) -> Result<String, 
 
 /// Reads a JSON file.
 pub(super) fn read_json(call: &mut CheatCall<'_>, path: &str) -> Result<serde_json::Value, CheatError> {
-    serde_json::from_str(read_text(call, path)?.trim_start_matches('\u{feff}')).map_err(CheatError::context(path))
+    let text = decode_unicode(&read(call, path)?).map_err(CheatError::context(path))?;
+    serde_json::from_str(&text).map_err(CheatError::context(path))
 }
 
 #[cfg(all(test, unix))]

@@ -4,7 +4,7 @@
 use bellwether_finding::{Saved, check_format};
 use bellwether_source::{
     compile::{StoredFile, folders, hash, surplus, sweep, tagged, write_atomically},
-    project::{decode_any_encoding, read_any_encoding},
+    project::{decode_unicode, read_unicode},
 };
 use bellwether_world::harness::Key;
 use std::{
@@ -124,8 +124,7 @@ impl Listed {
         if bytes.len() as u64 > MAX_FILE {
             return Err(std::io::Error::new(std::io::ErrorKind::InvalidData, "more than 1 MiB"));
         }
-        decode_any_encoding(&bytes)
-            .ok_or_else(|| std::io::Error::new(std::io::ErrorKind::InvalidData, "it is not text"))
+        decode_unicode(&bytes)
     }
 
     /// The content of the file; `None` if it is damaged.
@@ -364,7 +363,7 @@ impl Store {
             .collect();
         for (key, kind, name) in files {
             let old = folder_of(&before, &key).join(kind.folder()).join(format!("{name}.json"));
-            let Ok(text) = read_any_encoding(&old) else { continue };
+            let Ok(text) = read_unicode(&old) else { continue };
             if let Err(error) = write_atomically(&self.path(&key, kind, &name), &text) {
                 return self.give_up(&error.to_string());
             }

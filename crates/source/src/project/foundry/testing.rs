@@ -18,7 +18,8 @@ use crate::project::{
 pub(super) fn configure(project: &mut Project, toml: &FoundryToml) {
     project.test_config = TestConfig::default().with_values(|key| toml.get(key));
     project.tools.chain = test_chain::read(|key| toml.get(key));
-    let (forge, chain) = (version::detect(&project.root, toml), &mut project.tools.chain);
+    let forge = version::detect(&project.root, toml, &mut project.warnings);
+    let chain = &mut project.tools.chain;
     if let Forge::Known { version, .. } = &forge {
         chain.forge_version = Some(version.clone());
     }

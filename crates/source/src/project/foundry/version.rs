@@ -7,9 +7,10 @@ use crate::project::{
     foundry_keys::IRRELEVANT_SINCE_1_8,
     foundry_toml::{FILE, FoundryToml},
     root::work_tree,
+    warning::ProjectWarning,
 };
 use semver::Version;
-use std::{fs, path::Path};
+use std::{fs, io::ErrorKind, path::Path};
 
 /// The first release that isolates by default.
 const ISOLATING: Version = Version::new(1, 8, 0);
@@ -37,18 +38,30 @@ pub(super) fn isolates(version: &Version) -> bool {
 
 /// Detects the forge version: the nearest pin between the project root and the repository root, else the pin in the
 /// GitHub workflows, else 1.8 if `foundry.toml` uses a key added in 1.8, else the oldest that its forge-std works with.
-pub(super) fn detect(root: &Path, toml: &FoundryToml) -> Forge {
+pub(super) fn detect(root: &Path, toml: &FoundryToml, warnings: &mut Vec<ProjectWarning>) -> Forge {
     let top = work_tree(root).unwrap_or(root);
     let pinned = |folder: &Path| {
         PINS.iter()
-            .find_map(|(file, read)| Some((read(&document::read(&folder.join(file)).ok()?)?, (*file).to_owned())))
+            .find_map(|(file, read)| Some((read(&text_of(&folder.join(file), warnings)?)?, (*file).to_owned())))
     };
     let has_new_key = || IRRELEVANT_SINCE_1_8.split_whitespace().any(|key| toml.get(key).is_some());
     let found = (root.ancestors().take_while(|folder| folder.starts_with(top)).find_map(pinned))
-        .or_else(|| workflows(top))
+        .or_else(|| workflows(top, warnings))
         .or_else(|| has_new_key().then(|| (ISOLATING, FILE.to_owned())))
         .or_else(|| needed_by_forge_std(root));
     found.map_or(Forge::Unknown, |(version, file)| Forge::Known { version, file })
+}
+
+/// The text of a file that may pin a version. One in another encoding gets a warning, since the version changes verdicts.
+fn text_of(file: &Path, warnings: &mut Vec<ProjectWarning>) -> Option<String> {
+    match document::read(file) {
+        Err(error) if error.kind() == ErrorKind::InvalidData => {
+            let message = format!("cannot be read: {error}; a version of forge that it pins is ignored");
+            warnings.push(ProjectWarning { file: Some(file.to_owned()), line: None, message });
+            None
+        }
+        text => text.ok(),
+    }
 }
 
 /// forge-std 1.17 needs forge 1.8.3.
@@ -64,7 +77,7 @@ fn needed_by_forge_std(root: &Path) -> Option<(Version, String)> {
 
 /// `1.8.0`, `v1.8`, `=1.8.0` or `v1.8.0-rc1`. Channels and ranges, such as `stable` and `^1.7.0`, pin nothing.
 fn release(text: &str) -> Option<Version> {
-    let numbers = text.trim_start_matches('\u{feff}').trim().trim_start_matches(['v', '=', '~']).split('-').next()?;
+    let numbers = text.trim().trim_start_matches(['v', '=', '~']).split('-').next()?;
     Version::parse(numbers).or_else(|_| Version::parse(&format!("{numbers}.0"))).ok()
 }
 
@@ -81,19 +94,19 @@ fn mise(text: &str) -> Option<Version> {
 }
 
 fn tool_versions(text: &str) -> Option<Version> {
-    text.trim_start_matches('\u{feff}').split(['\n', '\r']).find_map(|line| {
+    text.split(['\n', '\r']).find_map(|line| {
         let mut words = line.split_whitespace();
         words.next().filter(|tool| is_foundry(tool)).and_then(|_| release(words.next()?))
     })
 }
 
 fn package(text: &str) -> Option<Version> {
-    let json: serde_json::Value = serde_json::from_str(text.trim_start_matches('\u{feff}')).ok()?;
+    let json: serde_json::Value = serde_json::from_str(text).ok()?;
     ["devDependencies", "dependencies"].iter().find_map(|table| release(json[table]["@foundry-rs/forge"].as_str()?))
 }
 
 /// The newest release that the workflows install, if all of them pin one and they agree on isolation.
-fn workflows(top: &Path) -> Option<(Version, String)> {
+fn workflows(top: &Path, warnings: &mut Vec<ProjectWarning>) -> Option<(Version, String)> {
     let list = |folder| fs::read_dir(top.join(folder)).into_iter().flatten().flatten().map(|entry| entry.path());
     let actions =
         list(".github/actions").flat_map(|action| ["action.yml", "action.yaml"].map(|name| action.join(name)));
@@ -102,7 +115,7 @@ fn workflows(top: &Path) -> Option<(Version, String)> {
     files.sort();
     let mut pins = Vec::new();
     for file in files.iter().take(MAX_WORKFLOWS) {
-        let text = document::read(file).ok().filter(|text| text.contains("foundry-toolchain"));
+        let text = text_of(file, warnings).filter(|text| text.contains("foundry-toolchain"));
         let Some(workflow) = text.and_then(|text| DocumentNode::from_yaml(&text).ok()) else { continue };
         let jobs = workflow.get("jobs").into_iter().flat_map(DocumentNode::entries).map(|(_, job)| job);
         let steps = jobs.chain(workflow.get("runs")).filter_map(|job| job.get("steps")).flat_map(DocumentNode::items);
@@ -126,6 +139,15 @@ mod tests {
             "//- .github/workflows/{name}\njobs:\n  test:\n    steps:\n      - uses: foundry-rs/foundry-toolchain@v1\n        \
              with:\n          version: {version}\n"
         )
+    }
+
+    #[test]
+    fn a_pin_in_latin_1_is_reported() {
+        let tree = Tree::new("//- foundry.toml\n//- src/A.sol");
+        std::fs::write(tree.path(".tool-versions"), b"# caf\xe9\nfoundry 1.8.0").unwrap();
+        let warning = ".tool-versions: cannot be read: it is not UTF-8 text (save it as UTF-8); a version of forge that \
+                       it pins is ignored";
+        assert_eq!(tree.show_warnings(&tree.load("")), [warning]);
     }
 
     #[test]
