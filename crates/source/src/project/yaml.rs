@@ -1,7 +1,7 @@
 //! Reads YAML and JSON files into [`DocumentNode`]s, with limits on nesting and on the expansion of aliases.
 
 use super::document::{DocumentNode, Value};
-use saphyr_parser::{Event, Parser, ScalarStyle, StrInput};
+use granit_parser::{Event, Parser, ScalarStyle, StrInput};
 use std::collections::BTreeMap;
 
 /// The deepest nesting of lists and tables.
@@ -15,47 +15,16 @@ type Mistake = (usize, String);
 impl DocumentNode {
     /// Reads the first document of a YAML text. `yes`, `no`, `on` and `off` are booleans, as they are for Echidna.
     pub(crate) fn from_yaml(text: &str) -> Result<Self, Mistake> {
-        Self::from_strict_yaml(text).or_else(|mistake| Self::from_strict_yaml(&indent_brackets(text)).or(Err(mistake)))
-    }
-
-    fn from_strict_yaml(text: &str) -> Result<Self, Mistake> {
         let mut reader = Reader { parser: Parser::new_from_str(text), anchors: BTreeMap::new(), bytes: 0 };
         Ok(reader.node(0)?.unwrap_or(Self { line: None, value: Value::Nothing }))
     }
 
     /// Reads a JSON text, and keeps its line numbers and its large integers.
     pub(super) fn from_json_text(text: &str) -> Result<Self, Mistake> {
-        let json = serde_json::from_str(text).map_err(|error| (error.line(), error.to_string()))?;
-        // YAML lacks JSON's surrogate escapes.
-        Ok(Self::from_yaml(&text.replace('\t', " ")).unwrap_or_else(|_| Self::from_json(&json)))
+        // YAML accepts more than JSON does.
+        serde_json::from_str::<serde_json::Value>(text).map_err(|error| (error.line(), error.to_string()))?;
+        Self::from_yaml(text)
     }
-}
-
-/// Indents the lines within brackets. Echidna's parser, libyaml, accepts them in any column.
-fn indent_brackets(text: &str) -> String {
-    let mut indented = String::new();
-    let mut depth = 0_usize;
-    let mut indentation = 0;
-    for line in text.split_inclusive('\n') {
-        if depth == 0 {
-            indentation = (line.len() - line.trim_start_matches([' ', '-']).len() + 1).min(MAX_DEPTH);
-        } else {
-            indented += &" ".repeat(indentation);
-        }
-        indented += line;
-        let mut quote = None;
-        for character in line.chars() {
-            match (quote, character) {
-                (Some(open), _) if open == character => quote = None,
-                (None, '"' | '\'') => quote = Some(character),
-                (None, '#') => break,
-                (None, '[' | '{') => depth += 1,
-                (None, ']' | '}') => depth = depth.saturating_sub(1),
-                _ => {}
-            }
-        }
-    }
-    indented
 }
 
 struct Reader<'a> {
@@ -69,7 +38,7 @@ impl Reader<'_> {
     /// The next value, or `None` at the end of the enclosing list or table.
     fn node(&mut self, depth: usize) -> Result<Option<DocumentNode>, Mistake> {
         let Some(next) = self.parser.next() else { return Ok(None) };
-        let (event, span) = next.map_err(|error| (error.marker().line(), error.info().to_owned()))?;
+        let (event, span) = next.map_err(|error| (error.marker().line(), error.info()))?;
         let (line, before) = (span.start.line(), self.bytes);
         let too_deep = || (line, format!("it is nested more than {MAX_DEPTH} levels deep"));
         if depth > MAX_DEPTH {
@@ -80,14 +49,15 @@ impl Reader<'_> {
         }
         self.bytes += size_of::<DocumentNode>();
         let (value, anchor) = match event {
-            Event::StreamStart | Event::DocumentStart(_) => return self.node(depth),
-            Event::Scalar(text, style, anchor, _) => {
+            Event::StreamStart { .. } | Event::DocumentStart { .. } => return self.node(depth),
+            Event::Scalar { value: text, style, anchor_id: anchor, .. } => {
                 self.bytes += text.len();
-                (if style == ScalarStyle::Plain { scalar(&text) } else { Value::Text(text.into_owned()) }, anchor)
+                let is_plain = matches!(style, ScalarStyle::Plain { .. });
+                (if is_plain { scalar(&text) } else { Value::Text(text.into_owned()) }, anchor)
             }
-            Event::SequenceStart(anchor, _) => (Value::List(self.children(depth)?), anchor),
-            Event::MappingStart(anchor, _) => (table(self.children(depth)?), anchor),
-            Event::Alias(anchor) => {
+            Event::SequenceStart { anchor_id: anchor, .. } => (Value::List(self.children(depth)?), anchor),
+            Event::MappingStart { anchor_id: anchor, .. } => (table(self.children(depth)?), anchor),
+            Event::Alias { anchor_id: anchor, .. } => {
                 let (node, bytes) =
                     self.anchors.get(&anchor).ok_or_else(|| (line, "an alias refers to itself".to_owned()))?;
                 if depth + height(node) > MAX_DEPTH {
@@ -155,6 +125,17 @@ mod tests {
         assert_eq!(node.at("b.c.d").unwrap().u64(), Some(1));
         assert_eq!(node.get("e").unwrap().line, Some(9));
         assert!(DocumentNode::from_yaml("a: [\n1,\nb: 2").is_err());
+    }
+
+    #[test]
+    fn json_keeps_its_lines_with_tabs_and_surrogate_escapes() {
+        let node =
+            DocumentNode::from_json_text("\t{\r\n\t\"a\":\t1,\r\n\t\"b\":[\r\n\t\t\"\\ud83c\\udf3e\\/\"\r\n\t]\r\n}")
+                .unwrap();
+        assert_eq!(node.get("a").unwrap().u64(), Some(1));
+        assert_eq!(node.get("b").unwrap().texts(), Some(vec!["🌾/"]));
+        assert_eq!(node.get("b").unwrap().line, Some(3));
+        assert_eq!(DocumentNode::from_json_text("{\n\"a\": 1,\n}").unwrap_err().0, 3);
     }
 
     #[test]
