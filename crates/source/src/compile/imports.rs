@@ -1,7 +1,8 @@
 //! Resolves imports to files, and generates remappings so that solc resolves them the same way.
 
-use crate::project::{FileIdentity, Layout, Project, clean};
+use crate::project::{FileIdentity, Layout, Project};
 use foundry_compilers::{ProjectPathsConfig, artifacts::remappings::Remapping};
+use path_clean::clean;
 use std::{
     cell::RefCell,
     collections::{BTreeSet, HashMap},
@@ -15,7 +16,7 @@ pub(super) fn add_remappings(remappings: &mut Vec<Remapping>, imports: &[(&str, 
     let (relative, mut imports): (Vec<_>, Vec<_>) =
         imports.iter().copied().partition(|(_, import, _)| import.starts_with('.'));
     for (importer, import, found) in relative {
-        let name = source_name(Path::new(""), &clean(&Path::new(importer).with_file_name(import)));
+        let name = source_name(Path::new(""), &clean(Path::new(importer).with_file_name(import)));
         if differs_in_case(&name, found) && apply_remappings(remappings, importer, &name) != found {
             remappings.push(Remapping { context: None, name, path: found.to_owned() });
         }

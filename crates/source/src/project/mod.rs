@@ -104,7 +104,6 @@ pub(crate) use self::{
     document::DocumentNode,
     identity::drive_spellings,
     model::ToolSettings,
-    paths::clean,
     profiles::{CodeOptions, ProfileId},
 };
 pub use self::{inline::InlineConfig, nearest::suggestion, oracle_settings::OracleSetting};

@@ -2,38 +2,20 @@
 //! compiler messages use paths as the user wrote them.
 
 use super::identity::FileIdentity;
-use std::path::{Component, MAIN_SEPARATOR, Path, PathBuf};
+use path_clean::clean;
+use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
 /// The normalized absolute path. A relative path starts at the current directory.
 pub(super) fn absolute(path: &Path) -> PathBuf {
-    clean(&std::path::absolute(path).unwrap_or_else(|_| path.to_path_buf()))
-}
-
-/// Removes `.` and resolves `..` lexically. A `..` above the file system's root is dropped.
-pub(crate) fn clean(path: &Path) -> PathBuf {
-    let mut cleaned = PathBuf::new();
-    for component in path.components() {
-        match component {
-            Component::CurDir => {}
-            Component::ParentDir => match cleaned.components().next_back() {
-                Some(Component::Normal(_)) => {
-                    cleaned.pop();
-                }
-                Some(Component::RootDir | Component::Prefix(_)) => {}
-                _ => cleaned.push(".."),
-            },
-            other => cleaned.push(other),
-        }
-    }
-    cleaned
+    clean(std::path::absolute(path).unwrap_or_else(|_| path.to_path_buf()))
 }
 
 /// `path` as seen from `base`: absolute paths stay, relative ones are joined; cleaned either way. A leading `..`
 /// leaves the target of a linked `base`, as it does for a tool that runs there.
 pub(super) fn resolve(base: &Path, path: impl AsRef<Path>) -> PathBuf {
-    let path = clean(path.as_ref());
-    let lexical = clean(&base.join(&path));
-    let real = path.starts_with("..").then(|| clean(&FileIdentity::of(base).path().join(&path)));
+    let path = clean(path);
+    let lexical = clean(base.join(&path));
+    let real = path.starts_with("..").then(|| clean(FileIdentity::of(base).path().join(&path)));
     real.filter(|real| !FileIdentity::of(real).is(&lexical)).unwrap_or(lexical)
 }
 
@@ -47,8 +29,7 @@ pub(super) fn relative_text(path: &str, base: &str, within: &str) -> Option<Stri
 
 /// The path with forward slashes on every system.
 pub(super) fn slashed(path: &Path) -> String {
-    let text = path.to_string_lossy();
-    if MAIN_SEPARATOR == '/' { text.into_owned() } else { text.replace(MAIN_SEPARATOR, "/") }
+    path.to_string_lossy().replace(MAIN_SEPARATOR, "/")
 }
 
 /// Whether the path goes through a `node_modules` folder, which belongs to npm wherever it is.
@@ -59,15 +40,6 @@ pub(super) fn is_in_node_modules(path: &Path) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn dots_are_resolved_lexically() {
-        for (from, to) in
-            [("/a/./b/../c", "/a/c"), ("/../a", "/a"), ("a/../../b", "../b"), ("/a/b/..", "/a"), ("./a", "a")]
-        {
-            assert_eq!(clean(Path::new(from)), Path::new(to), "{from}");
-        }
-    }
 
     #[test]
     fn absolute_targets_stay_and_relative_ones_are_joined() {

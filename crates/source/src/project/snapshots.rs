@@ -3,8 +3,9 @@
 
 use super::{
     model::Project,
-    paths::{clean, slashed},
+    paths::{slashed},
 };
+use path_clean::clean;
 use std::path::{Path, PathBuf};
 
 impl Project {
@@ -48,5 +49,5 @@ impl Project {
 fn moved(path: &Path, from: &Path, to: &Path) -> Option<PathBuf> {
     let (from, to) = from.ancestors().zip(to.ancestors()).find(|(from, _)| path.starts_with(from))?;
     from.parent()?;
-    Some(clean(&to.join(path.strip_prefix(from).ok()?)))
+    Some(clean(to.join(path.strip_prefix(from).ok()?)))
 }

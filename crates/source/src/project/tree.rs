@@ -1,12 +1,13 @@
 //! A [`Tree`] is a folder of files for a test, written from one text: `//- path` begins a file, `//- path/` makes a folder,
 //! `//- path -> target` a symbolic link.
 
+use path_clean::clean;
 use std::{
     fs,
     path::{Path, PathBuf},
 };
 
-use super::paths::{clean, slashed};
+use super::paths::{slashed};
 
 /// A temporary folder; gone when dropped.
 pub(super) struct Tree(tempfile::TempDir);

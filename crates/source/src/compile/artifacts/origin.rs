@@ -1,17 +1,10 @@
 //! The [`Origin`] of an [`Artifact`] is the input from which solc produced it.
 
 use super::code::Code;
-use crate::{
-    compile::{
-        closures::FileId,
-        graph::Graph,
-        imports::{apply_remappings, source_name},
-        standard_json::default_evm_version,
-    },
-    project::clean,
-};
+use crate::compile::{closures::FileId, graph::Graph, imports::{apply_remappings, source_name}, standard_json::default_evm_version};
 use alloy_primitives::B256;
 use foundry_compilers::artifacts::remappings::Remapping;
+use path_clean::clean;
 use semver::Version;
 use serde_json::{Value, json};
 use std::{
@@ -104,7 +97,7 @@ fn remapping(text: &str) -> Option<Remapping> {
 /// The source that solc reads for an import.
 fn resolve(remappings: &[Remapping], importer: &str, import: &str) -> String {
     let is_relative = import.starts_with("./") || import.starts_with("../");
-    let beside = is_relative.then(|| source_name(Path::new(""), &clean(&Path::new(importer).with_file_name(import))));
+    let beside = is_relative.then(|| source_name(Path::new(""), &clean(Path::new(importer).with_file_name(import))));
     apply_remappings(remappings, importer, beside.as_deref().unwrap_or(import))
 }
 

@@ -6,7 +6,8 @@ use super::{
     sources,
     value::{Value, not_evaluated},
 };
-use crate::project::paths::{clean, resolve};
+use crate::project::paths::{resolve};
+use path_clean::clean;
 use serde_json::Value as Json;
 use std::path::{Path, PathBuf};
 
