@@ -4,10 +4,8 @@ use super::world_actions::action;
 use crate::lsp::{project::results::Results, requests::file_edits, view::View};
 use bellwether_finding::{FileChange, Finding};
 use bellwether_source::project::CONFIG_FILE;
+use toml_edit::{DocumentMut, Table};
 use tower_lsp_server::ls_types::CodeActionOrCommand;
-
-const TABLE: &str = "[upgrade]";
-const ENTRY: &str = "from = \"none\"";
 
 /// `None` for another finding, and if the settings name the deployed revision.
 pub(super) fn nothing_deployed(view: &View, results: &Results, finding: &Finding) -> Option<CodeActionOrCommand> {
@@ -22,14 +20,20 @@ pub(super) fn nothing_deployed(view: &View, results: &Results, finding: &Finding
     action(view, "Nothing is deployed yet".to_owned(), &[FileChange { path, before, after }])
 }
 
-/// `None` if the text has the table already, as unsaved settings may.
+/// `None` if the text is not TOML or has the table already, as unsaved settings may.
 fn with_entry(text: &str) -> Option<String> {
-    if text.lines().any(|line| line.trim_start_matches(['\u{feff}', ' ', '\t', '[']).starts_with("upgrade")) {
+    // toml_edit writes only LF.
+    let mut document: DocumentMut = text.replace("\r\n", "\n").parse().ok()?;
+    if document.contains_key("upgrade") {
         return None;
     }
-    let end = if text.contains("\r\n") { "\r\n" } else { "\n" };
-    let blank_lines = if text.is_empty() { 0 } else { 2 - usize::from(text.ends_with('\n')) };
-    Some(format!("{text}{}{TABLE}{end}{ENTRY}{end}", end.repeat(blank_lines)))
+    let mut table = Table::from_iter([("from", "none")]);
+    // Comments at the end stay with the table above them.
+    let comments = document.trailing().as_str()?;
+    table.decor_mut().set_prefix(if text.is_empty() { String::new() } else { format!("{comments}\n") });
+    document.set_trailing("");
+    document.insert("upgrade", table.into());
+    Some(document.to_string().replace('\n', if text.contains("\r\n") { "\r\n" } else { "\n" }))
 }
 
 #[cfg(test)]
@@ -42,5 +46,13 @@ mod tests {
         assert_eq!(with_entry("seed = 1").unwrap(), "seed = 1\n\n[upgrade]\nfrom = \"none\"\n");
         assert_eq!(with_entry("seed = 1\r\n").unwrap(), "seed = 1\r\n\r\n[upgrade]\r\nfrom = \"none\"\r\n");
         assert_eq!(with_entry("[upgrade]\nfrom = \"v1\""), None);
+        assert_eq!(with_entry("\u{feff}upgrade.from = \"v1\""), None);
+        assert_eq!(with_entry("[fuzz"), None);
+    }
+
+    #[test]
+    fn comments_stay_in_place() {
+        let text = "# Ours\n[b]\nx = 1 # One\n\n[a]\n# y = 2\n";
+        assert_eq!(with_entry(text).unwrap(), format!("{text}\n[upgrade]\nfrom = \"none\"\n"));
     }
 }
