@@ -12,9 +12,7 @@ use bellwether_world::{
     input::FunctionKind,
 };
 use std::{collections::BTreeSet, path::Path, process::ExitCode, sync::Arc};
-use support::{
-    report::{line, say},
-};
+use support::report::{line, say};
 
 const SEED: u64 = 101;
 

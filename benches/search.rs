@@ -5,9 +5,7 @@ mod support;
 
 use bellwether_source::project::Level;
 use std::{path::Path, process::ExitCode};
-use support::{
-    report::{line, say},
-};
+use support::report::{line, say};
 
 const FIRST_SEED: u64 = 101;
 /// The stages that are left out in turn, unless some are named.

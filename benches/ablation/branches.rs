@@ -4,7 +4,8 @@ use crate::{
     Wanted,
     suite::Case,
     support::{
-        self, report::{parallel, probability, say},
+        self,
+        report::{parallel, probability, say},
         statistics::{a12, mann_whitney, median},
     },
     without,

@@ -80,8 +80,7 @@ fn products(root: &Path, wanted: impl Fn(&str) -> bool) -> Vec<Arc<Harness>> {
 
 /// For each setting, thousands of transactions in a second, and the number of transactions that triage ran meanwhile.
 fn rates(harness: &Arc<Harness>, configs: [&Config; 2], seed: u64, transactions: u64) -> [(f64, u64); 2] {
-    let mut runs = configs
-        .map(|it| (fuzzer_judged(harness, seed, it.clone()), harness.executor(), 0, Duration::ZERO));
+    let mut runs = configs.map(|it| (fuzzer_judged(harness, seed, it.clone()), harness.executor(), 0, Duration::ZERO));
     for turn in 1..=transactions.div_ceil(TURN) {
         for (fuzzer, executor, spent, time) in &mut runs {
             let (due, started) = ((turn * TURN).min(transactions).saturating_sub(*spent), Instant::now());

@@ -285,7 +285,9 @@ mod tests {
 
     #[test]
     fn utf8_and_marked_utf16_are_decoded_and_other_encodings_are_refused() {
-        for bytes in [&b"\xc3\xa9\r\n"[..], b"\xef\xbb\xbf\xc3\xa9\r\n", b"\xff\xfe\xe9\0\r\0\n\0", b"\xfe\xff\0\xe9\0\r\0\n"] {
+        for bytes in
+            [&b"\xc3\xa9\r\n"[..], b"\xef\xbb\xbf\xc3\xa9\r\n", b"\xff\xfe\xe9\0\r\0\n\0", b"\xfe\xff\0\xe9\0\r\0\n"]
+        {
             assert_eq!(decode_unicode(bytes).unwrap(), "é\r\n", "{bytes:?}");
         }
         for bytes in [&b"caf\xe9"[..], b"a\0b\0", b"\xff\xfea", b"\xff\xfe\0\0a\0\0\0"] {

@@ -1,10 +1,7 @@
 //! A snapshot is another version of a project in a temporary folder, such as a commit. It links to the folders that do not
 //! differ, and shares the original's cache and trust.
 
-use super::{
-    model::Project,
-    paths::{slashed},
-};
+use super::{model::Project, paths::slashed};
 use path_clean::clean;
 use std::path::{Path, PathBuf};
 

@@ -7,7 +7,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::paths::{slashed};
+use super::paths::slashed;
 
 /// A temporary folder; gone when dropped.
 pub(super) struct Tree(tempfile::TempDir);

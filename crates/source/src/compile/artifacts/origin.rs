@@ -1,7 +1,12 @@
 //! The [`Origin`] of an [`Artifact`] is the input from which solc produced it.
 
 use super::code::Code;
-use crate::compile::{closures::FileId, graph::Graph, imports::{apply_remappings, source_name}, standard_json::default_evm_version};
+use crate::compile::{
+    closures::FileId,
+    graph::Graph,
+    imports::{apply_remappings, source_name},
+    standard_json::default_evm_version,
+};
 use alloy_primitives::B256;
 use foundry_compilers::artifacts::remappings::Remapping;
 use path_clean::clean;

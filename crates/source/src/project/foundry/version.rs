@@ -41,8 +41,7 @@ pub(super) fn isolates(version: &Version) -> bool {
 pub(super) fn detect(root: &Path, toml: &FoundryToml, warnings: &mut Vec<ProjectWarning>) -> Forge {
     let top = work_tree(root).unwrap_or(root);
     let pinned = |folder: &Path| {
-        PINS.iter()
-            .find_map(|(file, read)| Some((read(&text_of(&folder.join(file), warnings)?)?, (*file).to_owned())))
+        PINS.iter().find_map(|(file, read)| Some((read(&text_of(&folder.join(file), warnings)?)?, (*file).to_owned())))
     };
     let has_new_key = || IRRELEVANT_SINCE_1_8.split_whitespace().any(|key| toml.get(key).is_some());
     let found = (root.ancestors().take_while(|folder| folder.starts_with(top)).find_map(pinned))

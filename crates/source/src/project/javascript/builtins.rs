@@ -6,7 +6,7 @@ use super::{
     sources,
     value::{Value, not_evaluated},
 };
-use crate::project::paths::{resolve};
+use crate::project::paths::resolve;
 use path_clean::clean;
 use serde_json::Value as Json;
 use std::path::{Path, PathBuf};
