@@ -3,7 +3,7 @@
 use crate::{baseline::LayoutBaseline, fork_arguments::ForkArguments, output, reported_findings, trust};
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether_evm::code::Programs;
-use bellwether_finding::{Base, Finding, FindingError, LayoutChecks, NOT_REPLAYED, Saved, describe, trace};
+use bellwether_finding::{Finding, FindingError, NOT_REPLAYED, Saved, describe, trace};
 use bellwether_fork::{fork::with_missing_state, panics::Activity};
 use bellwether_fuzzer::verdict::{Checked, Skip};
 use bellwether_oracle::oracle::{self, OracleSet};
@@ -11,6 +11,7 @@ use bellwether_source::{
     compile::{Build, Compiler, SetupFact, cache_folder},
     project::{Project, read_unicode},
 };
+use bellwether_upgrade::{Base, LayoutChecks};
 use bellwether_world::{
     harness::{Harness, ProxyWorld},
     input::Sequence,
@@ -208,7 +209,7 @@ impl Replayed {
             saved.replay(&harness, &mut oracles, adapted, |oracles, sequence, violations| {
                 saved.identify(&build, violations, |violation| {
                     let level = project.config.level_at(violation.oracle, &violation.place.names(&build));
-                    describe(&harness, oracles, sequence.clone(), violation, level, saved.discovery).ok()
+                    describe(&harness, oracles, sequence.clone(), violation, level, saved.discovery)
                 })
             })
         } else {

@@ -8,13 +8,14 @@ use crate::{
     user_file,
 };
 use anyhow::{Context, Result, anyhow, bail};
-use bellwether_finding::{FileChange, Finding, RegressionError, TestFiles, Verified, host_path, regression_path};
+use bellwether_finding::Finding;
 use bellwether_fork::panics::Activity;
 use bellwether_search::corpus::store::{FORM, Kind};
 use bellwether_source::{
     compile::{Compiler, cache_folder},
     project::Project,
 };
+use bellwether_testgen::{FileChange, RegressionError, TestFiles, Verified, host_path, regression_path};
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},

@@ -8,9 +8,9 @@ use crate::support::{
     sequences,
 };
 use bellwether_diff::{Diff, DiffReport, DiffSearch, Version};
-use bellwether_finding::{Verified, VerifyError};
 use bellwether_fuzzer::{Event, Options};
 use bellwether_source::compile::Compiler;
+use bellwether_testgen::{Verified, VerifyError};
 use bellwether_world::input::Generator;
 use std::sync::Arc;
 

@@ -6,8 +6,9 @@ use crate::support::{
     running::Running,
     sandbox::Sandbox,
 };
-use bellwether_finding::{Finding, TestChange, regression_path, regression_test};
+use bellwether_finding::Finding;
 use bellwether_source::project::Project;
+use bellwether_testgen::{TestChange, regression_path, regression_test};
 use bellwether_world::harness::HarnessKind;
 use expect_test::{Expect, expect};
 use std::{

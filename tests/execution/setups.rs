@@ -7,8 +7,9 @@ use crate::support::{
     running::Running,
     sandbox::Sandbox,
 };
-use bellwether_finding::{Finding, TestChange, regression_path, regression_test};
+use bellwether_finding::Finding;
 use bellwether_fuzzer::Event;
+use bellwether_testgen::{TestChange, regression_path, regression_test};
 use bellwether_world::{
     harness::Harness,
     input::{CallId, Setup},

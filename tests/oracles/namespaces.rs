@@ -3,7 +3,8 @@
 #![cfg(unix)]
 
 use crate::upgrades::{Upgraded, vault};
-use bellwether_finding::{Finding, LayoutChecks};
+use bellwether_finding::Finding;
+use bellwether_upgrade::LayoutChecks;
 use std::sync::Arc;
 
 /// The ERC-7201 slot of `example.main`, from the standard.

@@ -2,8 +2,9 @@
 
 use crate::support::{campaign::fuzz_build, sandbox::Sandbox};
 use bellwether_evm::code::Programs;
-use bellwether_finding::{Discovery, LayoutChecks};
+use bellwether_finding::Discovery;
 use bellwether_source::project::Config;
+use bellwether_upgrade::LayoutChecks;
 use bellwether_world::harness::Harness;
 use serde_json::{Value, json};
 use std::sync::Arc;

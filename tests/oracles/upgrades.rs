@@ -9,9 +9,10 @@ use crate::support::{
     running::Running,
     sandbox::Sandbox,
 };
-use bellwether_finding::{Finding, TestChange, regression_path, regression_test};
+use bellwether_finding::Finding;
 use bellwether_fuzzer::Event;
 use bellwether_source::project::Project;
+use bellwether_testgen::{TestChange, regression_path, regression_test};
 use expect_test::{Expect, expect};
 use std::{collections::BTreeMap, sync::Arc};
 

@@ -231,9 +231,9 @@ fn findings_in_a_mock_are_information() {
         &[],
         expect![[r#"
             information[assertion] 3: assertion can fail: pay(), pay(), pay()
-              These calls make the assertion fail. Reported as information, since `src/mocks` says that this is a test, a mock or an example; add its file to `include` if it is production code.
+              These calls make the assertion fail. Reported as information: `src/mocks` says that this is a test, a mock or an example; add its file to `include` if it is production code.
             information[ether-theft] 4: anyone can take ether: take()
-              The net gain of alice is 7020247488783957455133 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more. It needs this setup, which is not the default one. Reported as information, since `src/mocks` says that this is a test, a mock or an example; add its file to `include` if it is production code.
+              The net gain of alice is 7020247488783957455133 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more. It needs this setup, which is not the default one. Reported as information: `src/mocks` says that this is a test, a mock or an example; add its file to `include` if it is production code.
         "#]],
     );
 }
@@ -255,9 +255,9 @@ fn an_assertion_in_a_mock_callee_is_information() {
     );
     expect![[r#"
         information[assertion] 3: assertion can fail: pay(-1)
-          These calls make the assertion fail. Reported as information, since `src/mocks` says that this is a test, a mock or an example; add its file to `include` if it is production code.
+          These calls make the assertion fail. Reported as information: `src/mocks` says that this is a test, a mock or an example; add its file to `include` if it is production code.
         information[assertion] 4: assertion can fail: check(7)
-          These calls make the assertion fail. Reported as information, since `src/mocks` says that this is a test, a mock or an example; add its file to `include` if it is production code.
+          These calls make the assertion fail. Reported as information: `src/mocks` says that this is a test, a mock or an example; add its file to `include` if it is production code.
     "#]].assert_eq(&told::findings_under(&mut sandbox, &Config::default()));
 }
 
@@ -290,7 +290,7 @@ fn a_library_failure_through_a_mock_is_information() {
             function grade(uint256 amount) external { data.sum += amount % 100; data.count++; last = Average.mean(data); } }",
         expect![[r#"
             information[compiler-check] 4: division by zero: count(0), forget(), average()
-              Earlier calls caused the failure: the same call does not fail here right after setup, and no other arguments avoid it. Reported as information, since it is shown only by calling functions of a test, a mock or an example, as `src/mocks` says; add its file to `include` if it is production code.
+              Earlier calls caused the failure: the same call does not fail here right after setup, and no other arguments avoid it. Reported as information: it is shown only by calling functions of a test, a mock or an example, as `src/mocks` says; add its file to `include` if it is production code.
         "#]],
     );
 }
@@ -324,9 +324,9 @@ fn a_deliberate_failure_in_a_mock_is_information() {
     );
     expect![[r#"
         information[assertion] 2: assertion can fail: fails()
-          These calls make the assertion fail. Reported as information, since `src/mocks` says that this is a test, a mock or an example; add its file to `include` if it is production code.
+          These calls make the assertion fail. Reported as information: `src/mocks` says that this is a test, a mock or an example; add its file to `include` if it is production code.
         information[assertion] 3: assertion can fail: failsLater(), failsLater(), failsLater()
-          These calls make the assertion fail. Reported as information, since `src/mocks` says that this is a test, a mock or an example; add its file to `include` if it is production code.
+          These calls make the assertion fail. Reported as information: `src/mocks` says that this is a test, a mock or an example; add its file to `include` if it is production code.
     "#]].assert_eq(&told::findings(&mut sandbox));
 }
 

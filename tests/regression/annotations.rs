@@ -183,6 +183,6 @@ fn an_annotation_that_is_false_in_a_tests_setup_gives_that_reason() {
     let test = "import '../src/A.sol'; contract ATest { function setUp() public { new A().set(1); } function test_it() public {} }";
     let place = Workplace::of_files([FOUNDRY, ("src/A.sol", source), ("test/A.t.sol", test)]);
     let finding = place.first_found("ATest", |it| it.violation.oracle == "annotation").unwrap();
-    let error = bellwether_finding::regression_test(&finding, &place.project, None).unwrap_err();
+    let error = bellwether_testgen::regression_test(&finding, &place.project, None).unwrap_err();
     assert!(error.to_string().contains("false inside `setUp()`"), "{error}");
 }

@@ -4,7 +4,8 @@ use crate::{
     support::forge::forge_test,
     workplace::{FORGE_STD, FOUNDRY, SOLC, Workplace, deployed, step, write},
 };
-use bellwether_finding::{Finding, TestFiles, regression_path};
+use bellwether_finding::Finding;
+use bellwether_testgen::{TestFiles, regression_path};
 
 fn place(source: &str) -> Workplace {
     Workplace::with(|root| {

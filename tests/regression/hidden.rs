@@ -4,7 +4,8 @@ use crate::{
     support::recordings,
     workplace::{FOUNDRY, SOLC, Workplace, write},
 };
-use bellwether_finding::{Finding, RegressionError, TestFiles, regression_path};
+use bellwether_finding::Finding;
+use bellwether_testgen::{RegressionError, TestFiles, regression_path};
 
 /// Checks that the test of an oracle's first finding in a contract is red, and green after a replacement.
 fn check((oracle, contract): (&str, &str), source: &str, (bug, fix): (&str, &str), solc: &[&str]) {

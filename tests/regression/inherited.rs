@@ -4,7 +4,8 @@ use crate::{
     support::{campaign::fuzz_with_errors, forge::forge_test},
     workplace::{FOUNDRY, SOLC, Workplace, write},
 };
-use bellwether_finding::{Finding, host_path, shrink};
+use bellwether_finding::{Finding, shrink};
+use bellwether_testgen::host_path;
 use bellwether_world::{harness::Harness, input::Sequence};
 use expect_test::expect;
 use serde_json::json;

@@ -5,7 +5,7 @@ use crate::{
     support::fixture,
     workplace::{FORGE_STD, FOUNDRY, SOLC, Workplace, address, copy, deployed, step, take_twin, write},
 };
-use bellwether_finding::{TestChange, regression_path, regression_test, regression_test_at};
+use bellwether_testgen::{TestChange, regression_path, regression_test, regression_test_at};
 use expect_test::expect;
 
 #[test]

@@ -4,7 +4,8 @@ use crate::{
     support::{forge::forge_test, sequences},
     workplace::{FOUNDRY, SOLC, Workplace, address, deployed, step, write},
 };
-use bellwether_finding::{Finding, regression_path};
+use bellwether_finding::Finding;
+use bellwether_testgen::regression_path;
 
 fn place(source: &str, more: &[(&str, &str)]) -> Workplace {
     Workplace::with(|root| {

@@ -1,7 +1,7 @@
 //! A generated test is compiled and run before it is written.
 
 use crate::workplace::{FOUNDRY, SOLC, Workplace, address, deployed, require_instead, step, write};
-use bellwether_finding::{TestFiles, Verified, VerifyError, regression_path, regression_test};
+use bellwether_testgen::{TestFiles, Verified, VerifyError, regression_path, regression_test};
 
 const SOURCE: &str = "pragma solidity ^0.8.20;
 contract Book {

@@ -9,12 +9,13 @@ use crate::support::{
 };
 use alloy_dyn_abi::DynSolType;
 use bellwether_evm::code::Programs;
-use bellwether_finding::{Discovery, Finding, TestFiles, Verified, describe, last_violations, regression_path, tell};
+use bellwether_finding::{Discovery, Finding, describe, last_violations, tell};
 use bellwether_oracle::oracle::{self, OracleSet, Violation};
 use bellwether_source::{
     compile::{Build, Compiler, Severity},
     project::{Level, Project},
 };
+use bellwether_testgen::{TestFiles, Verified, regression_path};
 use bellwether_world::{harness::Harness, input::Sequence, world::World};
 use serde_json::{Value, json};
 use std::{path::Path, sync::Arc};

@@ -12,8 +12,10 @@ mod tools;
 
 mod documents;
 mod features;
+mod generated;
 mod javascript;
 mod layers;
+mod levels;
 mod missing_tools;
 mod settings;
 mod statistics;

@@ -1,15 +1,14 @@
 //! Checks that the VS Code extension's manifest and `docs/settings.md` match `SETTINGS`. `BELLWETHER_UPDATE=1` regenerates them.
 //! Scopes and enum descriptions exist only in the manifest, and are preserved.
 
+use crate::generated::{path, same, same_section};
 use bellwether_oracle::oracle::SETTINGS;
 use bellwether_source::project::{Level, Scope, Setting, SettingKind};
 use serde_json::{Map, Value, json};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 const MANIFEST: &str = "vscode-extension/package.json";
 const PAGE: &str = "docs/settings.md";
-const BEGIN: &str = "<!-- settings: written by `BELLWETHER_UPDATE=1 cargo test --test repository settings` -->";
-const END: &str = "<!-- settings end -->";
 
 #[test]
 fn extension_manifest_matches_the_settings_table() {
@@ -31,10 +30,7 @@ fn extension_manifest_matches_the_settings_table() {
 
 #[test]
 fn the_settings_page_is_up_to_date() {
-    let text = std::fs::read_to_string(path(PAGE)).unwrap();
-    let (before, rest) = text.split_once(BEGIN).unwrap_or_else(|| panic!("{PAGE} has no line {BEGIN}"));
-    let (_, after) = rest.split_once(END).unwrap_or_else(|| panic!("{PAGE} has no line {END}"));
-    same(PAGE, &text, &format!("{before}{BEGIN}\n\n{}\n{END}{after}", table()));
+    same_section(PAGE, "settings", &table());
 }
 
 #[test]
@@ -174,24 +170,4 @@ fn table() -> String {
         table += &format!("| `{}` | {} | {default} | {description}{editor} |\n", setting.key, setting.kind);
     }
     table
-}
-
-fn path(file: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(file)
-}
-
-fn same(file: &str, is: &str, should: &str) {
-    if is == should {
-        return;
-    }
-    if std::env::var_os("BELLWETHER_UPDATE").is_some() {
-        std::fs::write(path(file), should).unwrap();
-        return;
-    }
-    let differ = is.lines().zip(should.lines()).enumerate().find(|(_, (is, should))| is != should);
-    let place = differ.map_or_else(
-        || "at its end".to_owned(),
-        |(line, (is, should))| format!("in line {}:\n  {is}\nshould be\n  {should}", line + 1),
-    );
-    panic!("{file} differs from the table of settings {place}\nBELLWETHER_UPDATE=1 regenerates it");
 }

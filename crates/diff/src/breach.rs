@@ -10,10 +10,10 @@ use super::{
     rules::{ContractRules, RuleId},
 };
 use bellwether_evm::evm::{Snapshot, Status};
-use bellwether_finding::Assertion;
 use bellwether_oracle::experiment::Law;
 use bellwether_rules::{Cells, ObservedCall, Reader, Rule};
 use bellwether_source::project::Level;
+use bellwether_testgen::Assertion;
 use bellwether_world::{
     harness::Harness,
     input::{CallId, Sequence, Transaction},

@@ -4,12 +4,13 @@ use super::{
     edits::{Edit, EditId},
     rules::RuleId,
 };
-use bellwether_finding::{
-    Assertion, RegressionError, RegressionTest, Story, Verified, VerifyError, pinning_test, test_path, verify_pin,
-};
+use bellwether_finding::Story;
 use bellwether_source::{
     compile::Compiler,
     project::{Level, Project},
+};
+use bellwether_testgen::{
+    Assertion, RegressionError, RegressionTest, Verified, VerifyError, pinning_test, test_path, verify_pin,
 };
 use bellwether_world::{harness::Harness, input::Sequence};
 use std::{path::PathBuf, sync::Arc};
@@ -121,7 +122,7 @@ pub(super) struct BrokenRule {
 impl Change {
     /// Whether it breaks a rule or opens access, and no comment accepts that. An asset gain may be what the edit is for.
     pub fn fails_check(&self) -> bool {
-        self.kind <= ChangeKind::AccessOpened && self.level <= Level::Warning
+        self.kind <= ChangeKind::AccessOpened && self.level.is_serious()
     }
 
     /// The form of the rule that it breaks, if it breaks one.

@@ -12,9 +12,10 @@ use super::{
     setups,
 };
 use alloy_primitives::{Address, B256, U256};
-use bellwether_finding::{Assertion, summarise};
+use bellwether_finding::summarise;
 use bellwether_search::tuning::overrides::search_rng;
 use bellwether_source::compile::Build;
+use bellwether_testgen::Assertion;
 use bellwether_world::{
     harness::Harness,
     input::{CallId, EnvStep, FunctionKind, Generator, InstanceId, Sequence, Transaction, Value},

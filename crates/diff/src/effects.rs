@@ -6,9 +6,10 @@ use bellwether_evm::{
     code::named_layout,
     evm::{CHEATCODE_ADDRESS, Call, CallTarget, Executor, Outcome, Preimage, SlotWrite, Snapshot, Status},
 };
-use bellwether_finding::{Assertion, Signatures, Slots, account_name};
+use bellwether_finding::{Signatures, Slots, account_name};
 use bellwether_oracle::experiment::{Asset, Balances, Ledger, magnitude};
 use bellwether_source::compile::ContractId;
+use bellwether_testgen::Assertion;
 use bellwether_world::{
     harness::Harness,
     input::{brief::short, print::amount},

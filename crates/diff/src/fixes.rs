@@ -51,7 +51,7 @@ fn is_cleared(finding: &Saved, harness: &Arc<Harness>, adapted: &Adapted) -> boo
     let mut oracles = OracleSet::of(harness, oracle::all());
     let result = finding.replay(harness, &mut oracles, adapted, |oracles, sequence, violations| {
         finding.identify(&harness.build, violations, |violation| {
-            describe(harness, oracles, sequence.clone(), violation, Level::Error, finding.discovery).ok()
+            describe(harness, oracles, sequence.clone(), violation, Level::Error, finding.discovery)
         })
     });
     result.is_held()

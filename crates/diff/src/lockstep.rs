@@ -18,7 +18,7 @@ use bellwether_fork::{
         reads::{self, OnMiss},
     },
 };
-use bellwether_oracle::witness::Skip;
+use bellwether_oracle::proof::Skip;
 use bellwether_world::{
     harness::{Action, Harness},
     input::{Generator, Sequence, Setup, Transaction},

@@ -13,7 +13,7 @@ use super::{
     verdict::{Compared, NEW, Verdict},
 };
 use bellwether_evm::code::Programs;
-use bellwether_oracle::witness::{Checked, Skip};
+use bellwether_oracle::proof::{Checked, Skip};
 use bellwether_rules::RuleSet;
 use bellwether_source::{
     compile::{Build, ContractId, Severity, SourceId, wrapped_file},

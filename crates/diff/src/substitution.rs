@@ -9,7 +9,7 @@ use bellwether_evm::{
     code::{ProgramId, Programs, Stage, named_layout, predecessor},
     evm::{Branch, Creation, Executor, Snapshot, Switch},
 };
-use bellwether_oracle::witness::Skip;
+use bellwether_oracle::proof::Skip;
 use bellwether_source::compile::{Build, Contract, ContractId, SourceId};
 use bellwether_world::harness::Harness;
 use foundry_compilers::artifacts::StorageLayout;

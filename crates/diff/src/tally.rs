@@ -1,7 +1,7 @@
 //! A [`Tally`] is what the compared calls have covered, and what kept others from being compared.
 
 use super::{builds::Reached, edits::EditId, evidence::Evidence};
-use bellwether_oracle::witness::Skip;
+use bellwether_oracle::proof::Skip;
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug, Default)]

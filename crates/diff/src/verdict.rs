@@ -8,7 +8,7 @@ use super::{
     needs::Need,
     tally::Tally,
 };
-use bellwether_oracle::witness::{Checked, Skip};
+use bellwether_oracle::proof::{Checked, Skip};
 use bellwether_source::compile::{NodeKind, Source};
 use std::{collections::BTreeSet, sync::Arc};
 

@@ -6,7 +6,7 @@ use super::{
     story,
 };
 use alloy_primitives::{Address, I256, U256, hex};
-use bellwether_oracle::witness::BrokenAnnotation;
+use bellwether_oracle::proof::BrokenAnnotation;
 use bellwether_source::{
     compile::{SourceRange, Span},
     spec::{Annotation, Class, Expression, Kind, Operand, Role},
@@ -14,7 +14,7 @@ use bellwether_source::{
 use bellwether_world::{harness::Harness, input::brief::short};
 
 /// The clause that is false, with the antecedents before it.
-pub(super) fn failed_clause(broken: &BrokenAnnotation, harness: &Harness) -> Option<(Vec<Expression>, Expression)> {
+pub fn failed_clause(broken: &BrokenAnnotation, harness: &Harness) -> Option<(Vec<Expression>, Expression)> {
     match &broken.written(harness)?.kind {
         Kind::Outcome(_, condition) => Some((Vec::new(), condition.clone())),
         kind => kind.condition()?.clauses().into_iter().nth(broken.clause),
@@ -75,7 +75,7 @@ impl Finding {
     /// The function to show for a broken annotation: the annotated function, or else the last function called. `None`
     /// for an annotation inside a function body.
     pub fn annotated_function(&self) -> Option<SourceRange> {
-        let annotation = self.harness.programs.annotations().all.get(&self.witness.annotation.as_ref()?.id)?;
+        let annotation = self.harness.programs.annotations().all.get(&self.proof.annotation()?.id)?;
         let Annotation { anchor, kind, .. } = &annotation.written;
         let function = self.harness.build.source(annotation.source).ast.function_at(Span::new(*anchor, anchor + 1));
         match function.filter(|_| !matches!(kind, Kind::IfUpdated(_) | Kind::IfAssigned(..))) {

@@ -5,29 +5,28 @@ use crate::{
     story::{self, format_call},
 };
 use alloy_primitives::U256;
-use bellwether_evm::evm::SlotAccess;
-use bellwether_oracle::witness::{BaseRevision, CallResult, ProxyFault, UnsetEffect, Witness};
-use bellwether_source::{names::is_called_initializer, project::Level};
+use bellwether_oracle::proof::{CallResult, Proof, ProxyFault, UnsetEffect};
+use bellwether_source::names::is_called_initializer;
 use bellwether_syntax::Tree;
 use bellwether_world::{
-    harness::{Harness, ProxyWorld},
+    harness::Harness,
     input::{
         Transaction, Type,
         brief::short,
         encode::decode,
         print::{amount, brief},
     },
-    world::proxied::{OldVersion, UnsetCause, UnsetVariable},
+    world::proxied::{UnsetCause, UnsetVariable},
 };
 use std::collections::BTreeSet;
 
 /// The title of a finding, given the one that it would have in a new deployment.
-pub(crate) fn title(harness: &Harness, witness: &Witness, last: Option<&Transaction>, plain: String) -> String {
+pub(crate) fn title(harness: &Harness, proof: &Proof, last: Option<&Transaction>, plain: String) -> String {
     let Some(proxied) = harness.proxied() else { return plain };
     let when =
         proxied.old.as_ref().map_or("behind a proxy".to_owned(), |old| format!("after an upgrade from {}", old.name));
     let function = last.map_or("", |call| &harness.calls.function(call.call).name);
-    match &witness.proxy_fault {
+    match proof.proxy_fault() {
         Some(ProxyFault::Unset { variable, .. }) => format!("`{}` is not set {when}", proxied.unset[*variable].name),
         Some(ProxyFault::Lost { actual: CallResult(None), .. } | ProxyFault::RefusedMigration) => {
             format!("`{function}` reverts {when}")
@@ -40,14 +39,11 @@ pub(crate) fn title(harness: &Harness, witness: &Witness, last: Option<&Transact
     }
 }
 
-/// Adds what a finding needs of its proxy to its witness. `last` is its last transaction, and `reads` what that read.
-pub(crate) fn qualify(harness: &Harness, witness: &mut Witness, last: Option<&Transaction>, reads: &[SlotAccess]) {
-    let Some(proxied) = harness.proxied() else { return };
-    if let (Some(fault), Some(call)) = (&witness.proxy_fault, last) {
-        witness.proof = Some(proof(harness, fault, call));
-    }
-    let mut hints = Vec::from_iter(witness.hint.take());
-    if witness.proxy_fault.is_none() {
+/// Why a finding needs its proxy, and where to fix it.
+pub(crate) fn hints(harness: &Harness, proof: &Proof) -> Vec<String> {
+    let Some(proxied) = harness.proxied() else { return Vec::new() };
+    let mut hints = Vec::new();
+    if proof.proxy_fault().is_none() {
         hints.push(match proxied.old {
             Some(_) if harness.is_successors_only_world() => {
                 "This version has no initializer, so it runs on its predecessor's storage.".to_owned()
@@ -55,28 +51,18 @@ pub(crate) fn qualify(harness: &Harness, witness: &mut Witness, last: Option<&Tr
             Some(_) => "It needs the upgrade: the same calls do not show it in a new deployment.".to_owned(),
             None => "It needs the proxy: the same calls do not show it in a direct deployment.".to_owned(),
         });
-        let is_read = |variable: &&UnsetVariable| variable.is_among(reads, harness.calls.main().address);
-        let setter = proxied.unset.iter().filter(is_read).find_map(|variable| variable.setter.as_ref());
-        witness.caveats.extend(setter.map(|setter| (Level::Information, format!("the upgrade may call `{setter}`"))));
-        witness.caveats.extend(guessed_migration(harness).map(|reason| (Level::Warning, reason)));
     }
     let own = harness.build.semantics().definition_of(harness.compiled());
-    if let Some(base) = contract_to_fix(harness, witness).filter(|contract| *contract != own) {
+    if let Some(base) = contract_to_fix(harness, proof).filter(|contract| *contract != own) {
         hints.push(format!("A fix in `{}` covers all its heirs.", base.name()));
     }
-    if proxied.world == ProxyWorld::FromBase {
-        witness.base = proxied.old.as_ref().map(|old| BaseRevision::of(old.is_deployed));
-    }
-    if let Some(OldVersion { doubt: Some(doubt), .. }) = &proxied.old {
-        witness.caveats.push((Level::Warning, (*doubt).to_owned()));
-    }
-    witness.hint = (!hints.is_empty()).then(|| hints.join(" "));
+    hints
 }
 
 /// The project's most basic contract that can set an unset variable for all its heirs: it inherits the variable and, if it has to
 /// call an initializer, has one of its own. `None` for a finding that is reported at the variable's declaration.
-pub(crate) fn contract_to_fix<'a>(harness: &'a Harness, witness: &Witness) -> Option<Tree<'a>> {
-    let Some(ProxyFault::Unset { variable, .. }) = &witness.proxy_fault else { return None };
+pub(crate) fn contract_to_fix<'a>(harness: &'a Harness, proof: &Proof) -> Option<Tree<'a>> {
+    let Some(ProxyFault::Unset { variable, .. }) = proof.proxy_fault() else { return None };
     let UnsetVariable { declaration, cause, .. } = harness.proxied()?.unset.get(*variable)?;
     let build = &harness.build;
     let lacks_call = matches!(cause, UnsetCause::UncalledInitializer(_));
@@ -95,13 +81,8 @@ fn has_initializer(contract: Tree<'_>) -> bool {
     contract.definitions().any(|member| member.as_function().is_some() && is_called_initializer(member.name()))
 }
 
-/// Why the migration may differ from the project's.
-fn guessed_migration(harness: &Harness) -> Option<String> {
-    let name = &harness.calls.function(*harness.calls.proxy_rules()?.upgrade.as_ref()?.guessed.first()?).name;
-    Some(format!("the arguments of `{name}` are guessed, so add that call to `[world]`"))
-}
-
-fn proof(harness: &Harness, fault: &ProxyFault, call: &Transaction) -> String {
+/// What the last call shows of a fault.
+pub(crate) fn describe_fault(harness: &Harness, fault: &ProxyFault, call: &Transaction) -> String {
     let (shown, ends) = (format_call(harness, call), |result| ending(harness, call, result));
     match fault {
         ProxyFault::Unset { variable, effect } => {

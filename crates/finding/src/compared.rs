@@ -6,7 +6,7 @@ use alloy_primitives::{Address, I256};
 use bellwether_evm::evm::Branch;
 use bellwether_oracle::{
     oracle::{ComparedWord, Grounds, StatedComparison, StatedSides, Violation},
-    witness::operands::operands,
+    proof::operands::operands,
 };
 use bellwether_source::compile::{Build, Contract, SourceId, SourceRange};
 use bellwether_syntax::BinaryComparison;

@@ -44,7 +44,7 @@ impl Finding {
     /// The violation's location, and each other at which [`distinct`] may report the same bug for another contract.
     pub fn duplicate_places(&self) -> Vec<Place> {
         let own = self.violation.place;
-        let Some(base) = contract_to_fix(&self.harness, &self.witness) else { return vec![own] };
+        let Some(base) = contract_to_fix(&self.harness, &self.proof) else { return vec![own] };
         let build = &self.harness.build;
         let semantics = build.semantics();
         let is_heir = |id: &ContractId| semantics.inherits(build.contract(*id), base.source(), base.name());
@@ -79,7 +79,7 @@ impl<'a> BugKey<'a> {
 
 /// The contract to fix, for a finding that each of its heirs has at its own head.
 fn range_to_fix(finding: &Finding) -> Option<SourceRange> {
-    contract_to_fix(&finding.harness, &finding.witness)?.range()
+    contract_to_fix(&finding.harness, &finding.proof)?.range()
 }
 
 /// Of several duplicates, the one with the lowest rank is reported. The fields are compared from top to bottom.
@@ -121,7 +121,7 @@ fn best_ranked(duplicates: Vec<&Arc<Finding>>) -> Option<&Arc<Finding>> {
 /// The source by which duplicates compete. Tests and harnesses may use cheatcodes, so they rank with inferred worlds.
 fn realism(finding: &Finding) -> WorldSource {
     let harness = &finding.harness;
-    if finding.is_invented() || harness.proxied().is_some() {
+    if finding.rank().is_invented || harness.proxied().is_some() {
         WorldSource::Varied
     } else if harness.kind() == HarnessKind::Contract && !is_recomputed(&finding.violation) {
         harness.source()
@@ -150,7 +150,7 @@ fn last_call(finding: &Finding) -> Option<CallId> {
 
 /// Whether one of the other findings already reports the same bug.
 fn is_redundant(finding: &Finding, others: &[&Arc<Finding>]) -> bool {
-    let is_minor = finding.level >= Level::Information;
+    let is_minor = !finding.level.is_serious();
     if is_minor && others.iter().any(|other| covers(other, finding)) {
         return true;
     }
@@ -184,7 +184,7 @@ fn explains(cause: &Finding, exploit: &Finding) -> bool {
         return false;
     }
     // A revert explains only the violation of a law that demands a successful call.
-    let demands_success = exploit.witness.law.as_ref().is_some_and(Law::demands_success);
+    let demands_success = exploit.proof.law.as_ref().is_some_and(Law::demands_success);
     if traits(cause.violation.oracle).only_reverts && !demands_success {
         return false;
     }

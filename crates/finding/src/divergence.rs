@@ -9,7 +9,7 @@ use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{FailureKind, Preimage};
 use bellwether_oracle::{
     experiment::{Amount, Asset, Divergence, magnitude},
-    witness::Counterfactual,
+    proof::Counterfactual,
 };
 use bellwether_world::{
     harness::Harness,

@@ -5,7 +5,7 @@
 use bellwether_evm::evm::{Call, Snapshot, Status};
 use bellwether_oracle::{
     oracle::{Place, PlaceKind},
-    witness::Culprit,
+    proof::Culprit,
 };
 use bellwether_source::compile::Span;
 use bellwether_syntax::Tree;

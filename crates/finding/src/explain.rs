@@ -2,6 +2,7 @@
 
 use super::{
     account_layouts::layout_of_slot,
+    behind_proxy,
     compared::{Comparison, side},
     divergence, overflow, overwritten,
     revert_mismatch::RevertMismatch,
@@ -13,7 +14,7 @@ use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Outcome, Status};
 use bellwether_oracle::{
     oracle::{Expected, Grounds, Moved, Mover, OutOfOrder, Share},
-    witness::{Assumption, Culprit, Witness},
+    proof::{Assumption, Culprit, Proof},
 };
 use bellwether_world::{
     harness::Harness,
@@ -22,34 +23,44 @@ use bellwether_world::{
 };
 
 /// The explanation. Reports put the values of the failed comparison before it, if they are known.
-pub(super) fn because(harness: &Harness, sequence: &Sequence, witness: &Witness, comparison: &Comparison) -> String {
+pub(super) fn because(harness: &Harness, sequence: &Sequence, proof: &Proof, comparison: &Comparison) -> String {
     // The other grounds state the values themselves.
-    let proof = witness
+    let counterfactual = proof
         .counterfactual
         .as_ref()
-        .filter(|_| matches!(witness.values, Grounds::Always(_) | Grounds::Taken { .. }));
-    let mut sentences = Vec::from_iter(proof.and_then(|proof| divergence::describe(harness, sequence, proof)));
-    sentences.extend(witness.blame.iter().map(|blame| blame.loss.clone()));
-    sentences.extend(witness.culprit.as_ref().and_then(|culprit| describe_culprit(harness, sequence, culprit)));
-    sentences.extend(witness.proof.clone());
-    sentences.push(describe_grounds(harness, sequence, &witness.values, comparison));
-    sentences.extend(witness.annotation.as_ref().and_then(|it| super::annotation::parts(it, harness)));
-    if matches!(witness.values, Grounds::Wraps(_)) && witness.caveats.is_empty() {
+        .filter(|_| matches!(proof.grounds, Grounds::Always(_) | Grounds::Credited | Grounds::Taken { .. }));
+    let mut sentences = Vec::from_iter(counterfactual.and_then(|it| divergence::describe(harness, sequence, it)));
+    sentences.extend(proof.blame.iter().map(|blame| blame.loss.clone()));
+    sentences.extend(proof.culprit.as_ref().and_then(|culprit| describe_culprit(harness, sequence, culprit)));
+    if let Some((fault, call)) = proof.proxy_fault().zip(sequence.transactions.last()) {
+        sentences.push(behind_proxy::describe_fault(harness, fault, call));
+    }
+    sentences.extend(describe_grounds(harness, sequence, &proof.grounds, comparison));
+    sentences.extend(proof.annotation().and_then(|it| super::annotation::parts(it, harness)));
+    if matches!(proof.grounds, Grounds::Wraps(_)) && !proof.has_caveats() {
         sentences.push("Every user can do it.".to_owned());
     }
-    if witness.needs_callback {
+    if proof.needs_callback {
         sentences
             .push("The same calls are safe without reentrancy: the re-entered function reads stale state.".to_owned());
     }
-    sentences.extend(witness.hint.clone());
-    if witness.assumptions.contains(&Assumption::OtherSetup) {
+    sentences.extend(proof.hint.clone());
+    sentences.extend(behind_proxy::hints(harness, proof));
+    if proof.assumptions.contains(&Assumption::OtherSetup) {
         sentences.push("It needs this setup, which is not the default one.".to_owned());
     }
-    let caveats = witness.caveats.iter().filter(|(level, _)| *level == witness.most());
-    sentences.extend(caveats.map(|(level, reason)| format!("Reported as {level}: {reason}.")));
-    sentences.extend(witness.fork.iter().map(|block| format!("Found on a fork of {block}.")));
+    sentences.extend(level_sentences(proof));
+    sentences.extend(proof.fork.iter().map(|block| format!("Found on a fork of {block}.")));
+    if harness.build.is_wrapper(harness.contract) {
+        sentences.push("It was called through a generated wrapper; real callers may exclude this input.".to_owned());
+    }
     let because = sentences.join(" ");
-    witness.base.map(|base| with_remedy(&because, base)).unwrap_or(because)
+    proof.base.map(|base| with_remedy(&because, base)).unwrap_or(because)
+}
+
+/// The assumptions that decide the level.
+pub(super) fn level_sentences(proof: &Proof) -> impl Iterator<Item = String> {
+    proof.assumptions.iter().filter(|assumption| assumption.cap() == proof.level()).filter_map(Assumption::sentence)
 }
 
 /// `None` for a slot without a name.
@@ -66,9 +77,32 @@ fn describe_culprit(harness: &Harness, sequence: &Sequence, culprit: &Culprit) -
     }
 }
 
-fn describe_grounds(harness: &Harness, sequence: &Sequence, grounds: &Grounds, comparison: &Comparison) -> String {
-    match grounds {
-        Grounds::Always(sentence) => (*sentence).to_owned(),
+/// `None` for the grounds of a stated finding, which brings its own words.
+fn describe_grounds(
+    harness: &Harness,
+    sequence: &Sequence,
+    grounds: &Grounds,
+    comparison: &Comparison,
+) -> Option<String> {
+    Some(match grounds {
+        Grounds::Declared | Grounds::SharedSlot(_) | Grounds::Layout(_) | Grounds::Flipped(_) => return None,
+        Grounds::Always(sentence) | Grounds::ProxyFault { remedy: sentence, .. } => (*sentence).to_owned(),
+        Grounds::Annotation(_) => "These calls make the annotation false.".to_owned(),
+        Grounds::UninitializedPointer => {
+            "A local struct or array without a value points at storage slot 0. Declare it `memory`, or assign it first.".to_owned()
+        }
+        Grounds::Credited => {
+            "No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.".to_owned()
+        }
+        Grounds::LockedEther => "Anyone can deposit ether, but no reachable code can send it: there is no call or creation \
+             with value, no `delegatecall` and no `selfdestruct`."
+            .to_owned(),
+        Grounds::AlwaysRefused => "The callee reverted for every argument and sender tried. It depends only on the call \
+             itself, so no other state can make it succeed."
+            .to_owned(),
+        Grounds::Drawn(_) => "Over the next blocks, the result of the same call rises and falls. Anyone can predict it, so it must \
+             not serve as a secret or a random number."
+            .to_owned(),
         Grounds::Compared(left, right) if comparison.values.is_empty() => {
             let [left, right] = [left, right].map(|word| short(&side(*word)));
             format!("The assertion compares {left} with {right}, and fails.")
@@ -136,7 +170,7 @@ fn describe_grounds(harness: &Harness, sequence: &Sequence, grounds: &Grounds, c
                  {tried} call{plural} with other arguments none passes now."
             )
         }
-    }
+    })
 }
 
 /// Describes the state that a reentrant call leaves, or the stale value that it reads.

@@ -3,13 +3,13 @@
 use super::model::Finding;
 use bellwether_oracle::{
     oracle::{is_attack, traits},
-    witness::Culprit,
+    proof::Culprit,
 };
 
 impl Finding {
     /// The fix; `None` if the cause is not known, or if the explanation has a judge's own advice.
     pub fn fix(&self) -> Option<&'static str> {
-        if let Some(Culprit::EmptyHook { .. }) = self.witness.culprit {
+        if let Some(Culprit::EmptyHook { .. }) = self.proof.culprit {
             return Some("Check the caller in this function, with a modifier such as `onlyOwner`.");
         }
         // A dependency guards such an operation, so the project's mistake is elsewhere.
@@ -17,7 +17,7 @@ impl Finding {
             return None;
         }
         let fix = traits(self.violation.oracle).fix?;
-        (self.witness.blame.is_none() && !self.because.contains(fix)).then_some(fix)
+        (self.proof.blame.is_none() && !self.because.contains(fix)).then_some(fix)
     }
 
     /// The contract that declares the faulty code. The fuzzed contract may merely inherit, call or test that code.

@@ -3,18 +3,18 @@
 
 use crate::{
     model::{Discovery, Finding},
+    publish::Words,
     replay::NOT_REPLAYED,
     saved::Saved,
-    upgrade::finding_without_calls,
 };
 use bellwether_evm::code::Programs;
 use bellwether_oracle::{
     oracle::{contract_place, flipped_step},
-    witness::{Checked, FlippedSteps, Witness},
+    proof::{Assumption, Checked, FlippedSteps, Grounds, Proof},
 };
 use bellwether_source::{
     compile::{Build, NodeKind, SourceRange},
-    project::{Level, Project},
+    project::Project,
 };
 use bellwether_world::{
     harness::Harness,
@@ -39,7 +39,7 @@ pub fn flipped_findings(
 
 impl Finding {
     /// Whether all its recorded steps flip on an earlier build too.
-    pub(super) fn flips_on(steps: &FlippedSteps, before: &Arc<Build>, programs: &Arc<Programs>) -> bool {
+    pub fn flips_on(steps: &FlippedSteps, before: &Arc<Build>, programs: &Arc<Programs>) -> bool {
         let replay =
             || History::new(before, programs, &steps.file, &steps.recording).ok().map(|it| Arc::new(it.mismatches));
         let mismatches = before.derived(("mismatches", steps.file.clone()), replay);
@@ -103,12 +103,9 @@ fn finding(
         because += &format!(" So do {}.", counted(flips.len() as u64 - 1, "other recorded call"));
     }
     because += " If that is intended, update the test and run `bellwether record` again.";
-    if !recording.is_verified {
-        because += " Reported as a warning: this recording does not say whether the call ever replayed, or whether its test has changed.";
-    }
-    let most = if recording.is_verified { Level::Error } else { Level::Warning };
     let steps = flips.iter().map(|flip| flip.step).collect();
     let flipped = FlippedSteps { file: history.file.clone(), recording: recording.clone(), title, steps };
-    let finding = finding_without_calls(harness, flipped_step(place), most, (what, because), discovery);
-    Finding { witness: Arc::new(Witness { flipped: Some(flipped), ..Witness::default() }), ..finding }
+    let proof = Proof::of(Grounds::Flipped(flipped))
+        .assuming((!recording.is_verified).then_some(Assumption::UnverifiedRecording));
+    Finding::stated(harness, flipped_step(place), proof, Words { what, because }, Vec::new(), discovery)
 }

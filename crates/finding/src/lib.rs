@@ -2,7 +2,8 @@
 //! It exists only after a replay from a clean world on the build that it is shown for. It starts with the first
 //! sequence found, which a shrunk one later replaces.
 //!
-//! [`Shrinker`] shortens the sequence, [`Story`] and [`trace()`] explain it, and [`regression_test`] writes it as a test for forge.
+//! [`triage()`] confirms a candidate, [`Confirmed::into_finding`] puts it into words, [`Shrinker`] shortens the sequence, and
+//! [`trace()`] explains it.
 //!
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
@@ -10,8 +11,6 @@ mod account_layouts;
 mod annotation;
 mod behind_proxy;
 mod compared;
-mod confirm;
-mod confirmed;
 mod distinct;
 mod divergence;
 mod empty_hook;
@@ -21,24 +20,25 @@ mod fix;
 mod flipped;
 mod format;
 mod funding;
-mod getter;
 mod identity;
 mod ignore;
+mod layout_table;
+mod location;
 mod loops;
 mod model;
 mod moved;
-mod on_base;
 mod overflow;
 mod overwritten;
 mod pattern;
 mod provisional;
-mod realism;
-mod regression;
+mod publish;
+mod rank;
 mod replay;
 mod replay_record;
 mod revert_mismatch;
 mod revision;
 mod saved;
+mod shows;
 mod shrink;
 mod signatures;
 mod slots;
@@ -47,48 +47,38 @@ mod story;
 mod summary;
 mod trace;
 mod trace_values;
+mod triage;
 mod turning_point;
-mod upgrade;
-mod wording;
-mod wrapper;
 
 pub use self::{
-    ignore::{HINT, MUTANT, Mark, NON_ORACLES, Suppression, ignored_at, suppressions},
+    annotation::failed_clause,
+    compared::{Compared, ComparedValue, Comparison},
+    distinct::distinct,
+    escape::{escape_markdown, escape_terminal},
+    flipped::flipped_findings,
+    format::{NewerFormat, UPDATE_BELLWETHER, check_format},
+    identity::id as finding_id,
+    ignore::{
+        BEHAVIOUR, HINT, IgnoreComment, IgnoreMistake, Ignored, IgnoredBy, MUTANT, Mark, NON_ORACLES, Suppression,
+        ignore_comments, ignore_mistakes, ignored_at, ignored_lines, suppressions,
+    },
     loops::Loop,
-    regression::{Assertion, pinning_test, test_path, verify_pin},
+    model::{Discovery, Finding, TextRange},
+    overwritten::owner,
+    pattern::{Pattern, patterns},
+    publish::{Words, describe},
+    rank::Rank,
+    replay::{NOT_REPLAYED, RESTORE_WORLD},
+    revision::with_remedy,
+    saved::{FindingError, ReadError, Saved},
+    shows::{last_violations, shows, shows_while},
+    shrink::{Shrinker, shrink},
     signatures::Signatures,
     slots::Slots,
-    story::name as account_name,
+    story::{Change, Story, StoryStep, ending, format_call, name as account_name, tell, told_setup_calls},
     summary::summarise,
+    trace::{RevertCause, TracedRun, backtrace::is_installed, trace, trace_of_calls},
+    trace_values::{CauseLine, LineValues},
+    triage::{Confirmed, Unproven, can_send, is_possible_step, triage},
+    turning_point::TurningPoint,
 };
-pub use compared::Compared;
-
-pub use compared::{ComparedValue, Comparison};
-pub use confirm::{appraise, describe, last_violations, shows, shows_while};
-pub use confirmed::Unproven;
-pub use distinct::distinct;
-pub use escape::{escape_markdown, escape_terminal};
-pub use flipped::flipped_findings;
-pub use format::{NewerFormat, UPDATE_BELLWETHER, check_format};
-pub use identity::id as finding_id;
-pub use ignore::{
-    BEHAVIOUR, IgnoreComment, IgnoreMistake, Ignored, IgnoredBy, ignore_comments, ignore_mistakes, ignored_lines,
-};
-pub use model::{Discovery, Finding, TextRange};
-pub use pattern::{Pattern, patterns};
-pub use realism::{can_send, is_possible_step};
-pub use regression::{FileChange, GeneratedTest, Pin, TestFiles, host_of, host_path};
-pub use regression::{
-    RegressionError, RegressionTest, TestChange, Verified, VerifyError, regression_path, regression_test,
-    regression_test_at,
-};
-pub use replay::{NOT_REPLAYED, RESTORE_WORLD};
-pub use saved::{FindingError, ReadError, Saved};
-pub use shrink::{Shrinker, shrink};
-pub use story::{Change, Story, StoryStep, tell, told_setup_calls};
-pub use story::{ending, format_call};
-pub use trace::{RevertCause, TracedRun, trace, trace_of_calls};
-pub use trace_values::{CauseLine, LineValues};
-pub use turning_point::TurningPoint;
-pub use upgrade::{Base, LAST_COMMIT, LayoutChecks, upgrade_findings};
-pub mod scaffold;

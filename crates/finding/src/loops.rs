@@ -11,9 +11,9 @@ const MIN_ROUNDS: usize = 10;
 /// `period` items from `start` on, which occur `rounds` times in a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Loop {
-    pub(super) start: usize,
-    pub(super) period: usize,
-    pub(super) rounds: usize,
+    pub start: usize,
+    pub period: usize,
+    pub rounds: usize,
 }
 
 impl Loop {
@@ -30,7 +30,7 @@ impl Loop {
     }
 
     /// Splits a list into loops. An item outside of any is a loop of one round.
-    pub(super) fn split<T>(items: &[T], is_same: impl Fn(&T, &T) -> bool) -> Vec<Self> {
+    pub fn split<T>(items: &[T], is_same: impl Fn(&T, &T) -> bool) -> Vec<Self> {
         let at = |start: usize| {
             let rest = items.get(start..).filter(|rest| !rest.is_empty())?;
             let mut loops = (1..=Self::MAX_PERIOD).map(|period| {
@@ -42,12 +42,12 @@ impl Loop {
         std::iter::successors(at(0), |last| at(last.range().end)).collect()
     }
 
-    pub(super) fn range(self) -> Range<usize> {
+    pub fn range(self) -> Range<usize> {
         self.start..self.start + self.period * self.rounds
     }
 
     /// The list with another number of rounds of this loop.
-    pub(super) fn resized<T: Clone>(self, items: &[T], rounds: usize) -> Vec<T> {
+    pub fn resized<T: Clone>(self, items: &[T], rounds: usize) -> Vec<T> {
         let repeated = items[self.start..][..self.period].iter().cycle().take(self.period * rounds);
         items[..self.start].iter().chain(repeated).chain(&items[self.range().end..]).cloned().collect()
     }

@@ -3,6 +3,7 @@
 use super::{
     compared::Comparison,
     ignore::{self, Ignored},
+    rank::Rank,
     story::Story,
     trace_values::{CauseLine, LineValues},
     turning_point::TurningPoint,
@@ -10,7 +11,7 @@ use super::{
 use bellwether_evm::{code::Line, evm::BlockSet};
 use bellwether_oracle::{
     oracle::{OracleMeta, Place, StoredRead, Violation, contract_place, traits},
-    witness::{Assumption, Culprit, Grounds, ProxyFault, Witness},
+    proof::{Culprit, Grounds, Proof, ProxyFault},
 };
 use bellwether_source::{
     compile::{SourceRange, Span},
@@ -102,8 +103,10 @@ pub struct Finding {
     /// The project code that leads to a violation in a dependency. If set, `file`, `path`, `span` and `lines` refer to
     /// this location.
     pub call_site: Option<Place>,
+    /// The assertion or call at which a test fails.
+    pub failing_check: Option<SourceRange>,
     /// Why the sequence shows a bug.
-    pub witness: Arc<Witness>,
+    pub proof: Arc<Proof>,
     /// For an invariant, the call that broke it.
     pub turning_point: Option<TurningPoint>,
     /// For a layout change, the old build's storage that a test must write before the last call.
@@ -120,30 +123,25 @@ impl Finding {
 
     /// The location used for deduplication: the function at fault, or else the violation's location.
     pub(super) fn own_place(&self) -> Place {
-        self.call_site.filter(|_| self.witness.blame.is_some()).unwrap_or(self.violation.place)
+        self.call_site.filter(|_| self.proof.blame.is_some()).unwrap_or(self.violation.place)
     }
 
     /// The file and line of the violation in a dependency, if the finding is reported at a call site.
     pub fn dependency_line(&self) -> Option<(&str, u32)> {
         let Place { source, span, .. } =
-            self.call_site.filter(|_| self.witness.blame.is_none()).and(Some(self.violation.place))?;
+            self.call_site.filter(|_| self.proof.blame.is_none()).and(Some(self.violation.place))?;
         let source = self.harness.build.source(source);
         Some((&source.name, source.lines.line(span.start)))
     }
 
     /// Other code that contributes to the bug, each with its role.
     pub fn related(&self) -> &[(SourceRange, &'static str)] {
-        &self.witness.related
-    }
-
-    /// The assertion or call at which a test fails.
-    pub fn failing_check(&self) -> Option<SourceRange> {
-        self.witness.failing_check
+        &self.proof.related
     }
 
     /// Whether another sequence may show the bug at a higher level, or in a more real world.
     pub fn is_provisional(&self) -> bool {
-        !self.witness.caveats.is_empty() || self.is_invented()
+        self.proof.has_caveats() || self.rank().is_invented
     }
 
     /// Its id, and the one that earlier releases gave it, which depended on the file's line ends.
@@ -166,35 +164,23 @@ impl Finding {
 
     /// Whether a call that changed state reverts after an upgrade.
     pub fn blocks_users(&self) -> bool {
-        let reverts = matches!(&self.witness.proxy_fault, Some(ProxyFault::Lost { actual, .. }) if !actual.succeeded());
+        let reverts = matches!(self.proof.proxy_fault(), Some(ProxyFault::Lost { actual, .. }) if !actual.succeeded());
         reverts
             && self.sequence.last_call().is_some_and(|last| self.harness.calls.function(last.call).can_change_state())
     }
 
     fn is_lost_state(&self) -> bool {
-        matches!(self.witness.proxy_fault, Some(ProxyFault::Lost { .. }))
+        matches!(self.proof.proxy_fault(), Some(ProxyFault::Lost { .. }))
     }
 
     /// The source of the world that it needs.
     pub fn source(&self) -> WorldSource {
-        if self.witness.assumptions.is_empty() { self.harness.source() } else { WorldSource::Varied }
-    }
-
-    /// Whether it needs an assumption that the project contradicts.
-    pub fn is_contradicted(&self) -> bool {
-        self.witness.assumptions.iter().any(|assumption| assumption.cap() == Level::Off)
-    }
-
-    /// Whether its world is less real than the planned one. The planner's arguments are as invented as the fuzzer's,
-    /// unless the latter fail the check by themselves.
-    pub fn is_invented(&self) -> bool {
-        self.harness.source().is_real() && !self.source().is_real()
-            || self.witness.assumptions.contains(&Assumption::FailingSetup)
+        if self.proof.varies_world() { WorldSource::Varied } else { self.harness.source() }
     }
 
     /// Orders one session's counterexamples for a bug, the best first.
-    pub fn rank(&self) -> (Level, bool, Level) {
-        (self.most.max(Level::Warning), self.is_invented(), self.most)
+    pub fn rank(&self) -> Rank {
+        Rank::of(&self.harness, &self.proof)
     }
 
     /// The abridged counterexample: the setup is one step, repeated calls appear once, and only state used by the last
@@ -221,45 +207,13 @@ impl Finding {
         let (build, violation) = (&self.harness.build, &self.violation);
         let level = config.level_at(violation.oracle, &self.own_place().names(build)).max(self.most);
         // Suppressions of earlier releases stand at the contract's name, where the findings of a hook and of lost state were shown.
-        let is_at_hook = matches!(self.witness.culprit, Some(Culprit::EmptyHook { .. }));
+        let is_at_hook = matches!(self.proof.culprit, Some(Culprit::EmptyHook { .. }));
         let contract = (is_at_hook || self.is_lost_state()).then(|| contract_place(&self.harness));
         let mut places = std::iter::once(violation.place).chain(self.call_site).chain(contract);
         (
             level,
             places.find_map(|place| ignore::ignored(build, &Violation { place, ..*violation }, ignore::rules(config))),
         )
-    }
-
-    /// Lowers a finding in a test, mock or example to information. `support` is the folder, file or contract name that
-    /// marks it as one.
-    #[must_use]
-    pub fn of_support(self, support: &str) -> Self {
-        self.for_information(&format!("since `{support}` says that this is a test, a mock or an example"))
-    }
-
-    /// Lowers a finding in production code to information if it needs calls of a test, mock or example.
-    #[must_use]
-    pub fn shown_by_support(self, support: &str) -> Self {
-        let reason = "since it is shown only by calling functions of a test, a mock or an example, as";
-        self.for_information(&format!("{reason} `{support}` says"))
-    }
-
-    /// Lowers a finding in a new deployment of a version that has no initializer.
-    #[must_use]
-    pub fn of_bare_successor(self, predecessor: &str) -> Self {
-        let because = format!(
-            "{} Reported as information: this version has no initializer, so it is judged after an upgrade from {predecessor}.",
-            self.because
-        );
-        Self { most: self.most.max(Level::Information), because, ..self }
-    }
-
-    fn for_information(self, reason: &str) -> Self {
-        let because = format!(
-            "{} Reported as information, {reason}; add its file to `include` if it is production code.",
-            self.because
-        );
-        Self { most: self.most.max(Level::Information), because, ..self }
     }
 
     /// The title and the calls that reproduce it.
@@ -272,14 +226,14 @@ impl Finding {
 
     /// Whether it is information that only says why it is no bug: a check rejects invalid arguments, or any call.
     pub fn dismisses_itself(&self) -> bool {
-        self.level >= Level::Information
-            && matches!(self.witness.values, Grounds::OtherArguments(_) | Grounds::FromTheStart)
+        !self.level.is_serious()
+            && matches!(self.proof.grounds, Grounds::OtherArguments(_) | Grounds::FromTheStart)
             && traits(self.violation.oracle).user_check.is_none()
     }
 
     /// Whether the finding fails a build: an unsuppressed warning or error.
     pub fn is_serious(&self) -> bool {
-        self.level <= Level::Warning && self.ignored.is_none()
+        self.level.is_serious() && self.ignored.is_none()
     }
 
     /// The SWC entry of its oracle.

@@ -11,7 +11,7 @@ use bellwether_source::compile::SourceRange;
 use bellwether_world::harness::Harness;
 
 /// Names the owner of a slot: `owner` of Vault, slot `POSITION`, or slot `0`.
-pub(super) fn owner(harness: &Harness, (source, span): SourceRange) -> String {
+pub fn owner(harness: &Harness, (source, span): SourceRange) -> String {
     let is_constant = is_constant(harness, (source, span));
     let source = harness.build.source(source);
     match source.ast.declared(span) {

@@ -72,8 +72,7 @@ pub fn patterns<'a>(findings: impl IntoIterator<Item = &'a Arc<Finding>>) -> Vec
 fn merge_informational(groups: BTreeMap<Key, Group<'_>>) -> impl Iterator<Item = Group<'_>> {
     let mut together: BTreeMap<_, Group<'_>> = BTreeMap::new();
     for ((level, oracle, cause, function, text, number), group) in groups {
-        let is_for_information =
-            level >= Level::Information && group.iter().all(|(_, finding)| is_in_function(finding));
+        let is_for_information = !level.is_serious() && group.iter().all(|(_, finding)| is_in_function(finding));
         let (function, number) = if is_for_information { (String::new(), 0) } else { (function, number) };
         together.entry((level, oracle, cause, text, function, number)).or_default().extend(group);
     }
@@ -86,7 +85,7 @@ fn attacked_code(finding: &Finding) -> String {
     let id = finding.violation.place.source;
     let source = finding.harness.build.source(id);
     let functions =
-        source.ast.nodes.iter().filter(|node| node.kind == NodeKind::Function && finding.level < Level::Information);
+        source.ast.nodes.iter().filter(|node| node.kind == NodeKind::Function && finding.level.is_serious());
     let run = functions.filter(|node| {
         let lines = source.lines.line(node.span.start)..=source.lines.line(node.span.end);
         finding.passed.iter().any(|(file, line)| *file == id && lines.contains(line))
@@ -99,7 +98,7 @@ fn comment(finding: &Finding) -> &str {
     let place = finding.violation.place;
     let rest = finding.harness.build.source(place.source).text.get(place.span.end as usize..).unwrap_or_default();
     let comment = rest.split(['\n', '\r']).next().and_then(|line| line.split_once("//"));
-    comment.filter(|_| finding.level < Level::Information).map_or("", |(_, comment)| comment)
+    comment.filter(|_| finding.level.is_serious()).map_or("", |(_, comment)| comment)
 }
 
 fn is_in_function(finding: &Finding) -> bool {

@@ -6,11 +6,8 @@ use bellwether_evm::{
     code::{Program, Stage},
     evm::{BlockSet, Status},
 };
-use bellwether_oracle::witness::{Skip, Witness};
-use bellwether_source::{
-    compile::{Build, SourceId, Span},
-    project::Level,
-};
+use bellwether_oracle::proof::{Assumption, Proof, Skip};
+use bellwether_source::compile::{Build, SourceId, Span};
 use bellwether_syntax::hazards::{self, Hazard};
 use bellwether_world::{
     harness::{ExecutedStep, Harness},
@@ -24,7 +21,7 @@ impl Finding {
     pub fn pending(&self) -> Option<Skip> {
         let reason = format!(
             "it fails on a provisional build of {}, and the final build may differ",
-            self.witness.awaited_files.first()?
+            self.proof.awaited_files.first()?
         );
         Some(Skip::pending(reason, "let the compilation finish"))
     }
@@ -35,7 +32,7 @@ pub(super) fn awaited_file(harness: &Harness, sequence: &Sequence) -> Option<Str
     let build = Some(&harness.build).filter(|it| !it.provisional().is_empty())?;
     let mut executed = Executed::default();
     harness.run(&mut harness.executor(), sequence, |step| executed.record(harness, step));
-    let files = executed.qualify(harness, Witness::default()).awaited_files;
+    let files = executed.qualify(harness, Proof::default()).awaited_files;
     build
         .sources
         .iter()
@@ -58,8 +55,8 @@ impl Executed {
         }
     }
 
-    /// Makes the witness pending if the final build may differ.
-    pub(super) fn qualify(&self, harness: &Harness, mut witness: Witness) -> Witness {
+    /// Makes the proof pending if the final build may differ.
+    pub(super) fn qualify(&self, harness: &Harness, mut proof: Proof) -> Proof {
         let build = &*harness.build;
         let ran = self.blocks.programs().map(|id| build.contract(harness.programs.get(id).contract).source);
         let imported = BTreeSet::from_iter(ran.flat_map(|source| build.imported_by(source)));
@@ -72,17 +69,13 @@ impl Executed {
             };
             for source in build.provisional().iter().filter(is_affected) {
                 cause.get_or_insert(hazard);
-                witness.awaited_files.insert(build.source(*source).name.clone());
+                proof.awaited_files.insert(build.source(*source).name.clone());
             }
         }
         if let Some(cause) = cause {
-            let reason = format!(
-                "it is pending until the final build confirms it, since that may differ in {}",
-                cause.describe()
-            );
-            witness.caveats.push((Level::Information, reason));
+            proof.assume(Assumption::ProvisionalBuild(cause.describe().to_owned()));
         }
-        witness
+        proof
     }
 
     /// The hazards that ran, each with its program.

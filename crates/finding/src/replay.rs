@@ -6,10 +6,10 @@ mod relocate;
 
 pub use obstacle::{NOT_REPLAYED, RESTORE_WORLD};
 
-use super::{confirm::last_violations, model::Finding, provisional::awaited_file, saved::Saved};
+use super::{model::Finding, provisional::awaited_file, saved::Saved, shows::last_violations};
 use bellwether_oracle::{
     oracle::{OracleSet, Violation},
-    witness::{Checked, Skip},
+    proof::{Checked, Skip},
 };
 use bellwether_source::{compile::Build, project::Level};
 use bellwether_world::{
@@ -29,16 +29,11 @@ impl Saved {
         harness: &Harness,
         oracles: &mut OracleSet,
         adapted: &Adapted,
-        mut confirm: impl FnMut(&mut OracleSet, &Sequence, &[Violation]) -> Option<Finding>,
+        mut confirm: impl FnMut(&mut OracleSet, &Sequence, &[Violation]) -> Checked<(), Finding>,
     ) -> Checked<(), Finding> {
         let mut run = |sequence: &Sequence| {
             let violations = last_violations(harness, &mut harness.executor(), oracles, sequence);
-            oracles.take_triage();
-            match (confirm(oracles, sequence, &violations), oracles.take_triage()) {
-                (Some(finding), _) => Checked::Violated(finding),
-                (None, Checked::Skipped(skip)) => Checked::Skipped(skip),
-                (None, _) => Checked::Held(()),
-            }
+            confirm(oracles, sequence, &violations)
         };
         let sequence = harness.calls.conform(adapted.sequence.clone());
         let mut result = run(&sequence);
@@ -68,7 +63,7 @@ impl Saved {
             result = found.map_or(result, Checked::Violated);
         }
         if result.is_held()
-            && self.level.is_some_and(|level| level <= Level::Warning)
+            && self.level.is_some_and(Level::is_serious)
             && let Some(file) = awaited_file(harness, &sequence)
         {
             let reason = format!("it passes on a provisional build of {file}, and the final build may differ");

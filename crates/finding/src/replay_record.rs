@@ -1,19 +1,15 @@
-//! A [`ReplayRecord`] is what a finding keeps of the replay that confirms it.
+//! A [`ReplayRecord`] is what a finding keeps of the replay from which it is published.
 
-use super::provisional::Executed;
-use bellwether_evm::evm::{BlockSet, BlockVisit, SlotWrite, Snapshot};
-use bellwether_fork::fork::RemoteBlock;
+use bellwether_evm::evm::{BlockSet, BlockVisit, MAX_TRACE, SlotWrite, Snapshot};
 use bellwether_oracle::{
-    attack::LastCall,
     oracle::{Violation, is_attack},
-    witness::Witness,
+    proof::Proof,
 };
 use bellwether_world::{
     harness::{ExecutedStep, Harness},
     input::{Sequence, Transaction},
     world::PROXY_SLOTS,
 };
-use std::sync::Arc;
 
 #[derive(Default)]
 pub(crate) struct ReplayRecord {
@@ -22,12 +18,8 @@ pub(crate) struct ReplayRecord {
     /// The blocks that ran after the setup, or in the last step.
     pub(crate) blocks: BlockSet,
     pub(crate) last_blocks: Vec<BlockVisit>,
-    /// Whether a step could not be executed.
-    pub(crate) is_void: bool,
-    pub(crate) fork: Option<Arc<RemoteBlock>>,
-    pub(crate) executed: Executed,
-    /// Whether the last step has the violation.
-    pub(crate) is_shown: bool,
+    /// Whether the trace of the last step is complete.
+    pub(crate) is_last_short: bool,
 }
 
 /// The last call of a finding, if it is the attacker's.
@@ -38,36 +30,27 @@ pub(crate) struct Attack<'a> {
 }
 
 impl ReplayRecord {
-    pub(crate) fn record(&mut self, harness: &Harness, sequence: &Sequence, step: &ExecutedStep<'_>) {
+    pub(crate) fn record(&mut self, sequence: &Sequence, step: &ExecutedStep<'_>) {
         let (observation, is_last) = (step.executor.observation(), step.left == 0);
-        self.executed.record(harness, step);
+
         if is_last {
             self.last_blocks.clone_from(&observation.blocks);
+            self.is_last_short = observation.trace.len() < MAX_TRACE;
         }
         if is_last || self.steps.len() >= sequence.setup.steps().len() {
             self.blocks.add(&observation.blocks);
         }
-        self.is_void |= step.outcome.is_void();
-        self.fork = step.executor.forked_block().cloned();
-        self.steps.push((step.before.clone(), step.after.clone(), observation.writes.clone()));
-    }
 
-    /// `None` if the sequence is only a setup.
-    pub(crate) fn last_call<'a>(&self, sequence: &'a Sequence) -> Option<LastCall<'a>> {
-        let transaction = sequence.transactions.last()?;
-        let (start, ..) = self.steps.get(sequence.setup.steps().len())?;
-        let (before, ..) = self.steps.last()?;
-        Some(LastCall { transaction, before: before.clone(), start: start.clone() })
+        self.steps.push((step.before.clone(), step.after.clone(), observation.writes.clone()));
     }
 
     pub(crate) fn attack<'a>(
         &'a self,
         sequence: &'a Sequence,
         violation: &Violation,
-        witness: &Witness,
+        proof: &Proof,
     ) -> Option<Attack<'a>> {
-        let is_last_at_fault =
-            witness.blame.as_ref().is_none_or(|blame| blame.fault + 1 == sequence.transactions.len());
+        let is_last_at_fault = proof.blame.as_ref().is_none_or(|blame| blame.fault + 1 == sequence.transactions.len());
         if !is_attack(violation.oracle) || !is_last_at_fault {
             return None;
         }

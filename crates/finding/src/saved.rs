@@ -6,10 +6,14 @@ use super::{
     format::{NewerFormat, check_format},
     model::{Discovery, Finding},
     moved::find_contract,
+    publish::text_range,
+    triage::Unproven,
     turning_point::TurningPoint,
-    wording::text_range,
 };
-use bellwether_oracle::oracle::{self, Violation};
+use bellwether_oracle::{
+    oracle::{self, Violation},
+    proof::Checked,
+};
 use bellwether_source::{
     compile::{Build, ContractId, wrapped_file},
     project::{Config, Level},
@@ -140,8 +144,8 @@ impl Finding {
         if addresses != json!([]) {
             finding["addresses"] = addresses;
         }
-        if !self.witness.assumptions.is_empty() {
-            finding["assumptions"] = self.witness.assumptions.iter().map(ToString::to_string).collect();
+        if self.proof.varies_world() {
+            finding["assumptions"] = self.proof.world_assumptions().map(ToString::to_string).collect();
         }
         if let Some(proxied) = self.harness.proxied() {
             finding["proxy"] = json!(proxied.world.name());
@@ -152,7 +156,7 @@ impl Finding {
             finding["suite"] = json!(suite);
             finding["suite_file"] = json!(file);
         }
-        if let Some(flipped) = &self.witness.flipped {
+        if let Some(flipped) = self.proof.flipped() {
             finding["recorded_test"] = json!({ "recording": flipped.file, "title": flipped.title });
         }
         if let Some((file, line)) = self.dependency_line() {
@@ -184,7 +188,7 @@ impl Finding {
             FORMAT_WITH_RETURNED_WORDS
         } else if self.sequence.transactions.iter().any(|call| call.gas_limit.is_some() && call.callback.is_some()) {
             FORMAT_WITH_LIMITED_CALLBACK
-        } else if self.harness.proxied().is_some() || self.witness.flipped.is_some() {
+        } else if self.harness.proxied().is_some() || self.proof.flipped().is_some() {
             FORMAT_WITH_ORIGIN
         } else if self.sequence.has_gas_limit() {
             FORMAT_WITH_GAS_LIMIT
@@ -394,22 +398,22 @@ impl Saved {
         &self,
         build: &Build,
         violations: &[Violation],
-        mut describe: impl FnMut(Violation) -> Option<Finding>,
-    ) -> Option<Finding> {
+        mut describe: impl FnMut(Violation) -> Result<Finding, Unproven>,
+    ) -> Checked<(), Finding> {
         let alike = self.recognise(build, violations);
         let elsewhere =
             violations.iter().filter(|violation| violation.oracle == self.oracle && !alike.contains(violation));
-        let mut likeliest = None;
+        let mut likeliest = Checked::Held(());
         for violation in alike.iter().chain(elsewhere) {
-            match describe(*violation) {
-                Some(finding) if finding.id == self.id || finding.former_id().as_ref() == Some(&self.id) => {
-                    return Some(finding);
+            let result = match describe(*violation) {
+                Ok(finding) if finding.id == self.id || finding.former_id().as_ref() == Some(&self.id) => {
+                    return Checked::Violated(finding);
                 }
-                Some(finding) if alike.contains(violation) || finding.file == self.file => {
-                    likeliest.get_or_insert(finding);
-                }
-                _ => {}
-            }
+                Ok(finding) if alike.contains(violation) || finding.file == self.file => Checked::Violated(finding),
+                Ok(_) => continue,
+                Err(unproven) => unproven.as_checked(),
+            };
+            likeliest = likeliest.or_try(|| result);
         }
         likeliest
     }

@@ -6,7 +6,7 @@ use bellwether_evm::{
     code::{Layout, PathStep, StorageType, StoredValue},
     evm::Preimage,
 };
-use bellwether_oracle::{experiment::values_at, witness::sentinel::sentinel_near};
+use bellwether_oracle::{experiment::values_at, proof::sentinel::sentinel_near};
 use bellwether_world::{input::brief::short, world::PROXY_SLOTS};
 use foundry_compilers::artifacts::StorageLayout;
 

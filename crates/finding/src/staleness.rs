@@ -23,7 +23,7 @@ impl Finding {
     /// provisional build: one without the configured via-IR, or with a linked test that measures gas.
     pub fn awaits_via_ir(&self, project: &Project) -> BTreeSet<String> {
         if !project.compiler.via_ir || self.pending().is_some() {
-            return self.witness.awaited_files.clone();
+            return self.proof.awaited_files.clone();
         }
         let (harness, place) = (&self.harness, self.violation.place);
         // Older compilers ignore the setting.

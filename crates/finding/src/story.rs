@@ -1,9 +1,9 @@
 //! A [`Story`] is a sequence in readable form: the sender, call, time and ether of each step, the changes, and the failure
 //! of the last call.
 
-use super::escape::{code_span, escape_markdown};
 use super::{
     account_layouts::{Delegations, declares},
+    escape::{code_span, escape_markdown},
     loops::Loop,
     revert_mismatch::RevertMismatch,
     signatures::decoded_error,

@@ -11,7 +11,7 @@ use super::{
 };
 use bellwether_finding::Discovery;
 use bellwether_fuzzer::{FurthestCall, TargetState};
-use bellwether_oracle::witness::{Skip, SkipKind};
+use bellwether_oracle::proof::{Skip, SkipKind};
 use bellwether_source::project::Level;
 use bellwether_syntax::LineIndex;
 use std::fmt::Write;

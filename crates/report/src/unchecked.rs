@@ -6,7 +6,7 @@ use super::{
     path::path,
 };
 use bellwether_campaign::Campaign;
-use bellwether_oracle::witness::{Skip, SkipKind};
+use bellwether_oracle::proof::{Skip, SkipKind};
 use bellwether_source::{
     compile::Build,
     project::{Project, openzeppelin},

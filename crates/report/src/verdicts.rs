@@ -1,7 +1,7 @@
 //! The verdicts on a project's own tests, in the text and JSON reports.
 
 use bellwether_fuzzer::TestVerdict;
-use bellwether_oracle::witness::Checked;
+use bellwether_oracle::proof::Checked;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::fmt;

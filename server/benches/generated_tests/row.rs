@@ -1,7 +1,7 @@
 //! A [`Row`] is one finding, with the size of its test and forge's verdicts.
 
 use crate::statistics::median;
-use bellwether_finding::GeneratedTest;
+use bellwether_testgen::GeneratedTest;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,

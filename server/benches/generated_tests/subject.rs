@@ -7,9 +7,10 @@ use crate::{
 };
 use anyhow::{Context, Result, ensure};
 use bellwether_evm::code::Programs;
-use bellwether_finding::{Finding, GeneratedTest, TestFiles, host_path, regression_path};
+use bellwether_finding::Finding;
 use bellwether_fuzzer::Options;
 use bellwether_source::{compile::Build, project::Project};
+use bellwether_testgen::{GeneratedTest, TestFiles, host_path, regression_path};
 use std::{
     collections::BTreeSet,
     fs,
@@ -45,7 +46,8 @@ impl Subject {
         self.apply(&self.patch, &[])?;
         let mut findings = fuzz(&project, &campaign::build(&project), &files, arguments)?;
         let programs = Arc::new(Programs::of(&original));
-        findings.retain(|it| !it.fails_on(&original, &programs, &project.config) && seen.insert(bug(it)));
+        findings
+            .retain(|it| !bellwether_diff::fails_on(it, &original, &programs, &project.config) && seen.insert(bug(it)));
         findings.sort_by_key(|finding| finding.level);
         findings.truncate(arguments.per_patch);
 

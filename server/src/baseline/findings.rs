@@ -52,8 +52,8 @@ impl OldFindings {
         }
         let compiled = self.compile(&finding.harness.build, &files_of(finding));
         let Some((before, programs)) = compiled else { return false };
-        let replayed =
-            Activity::Replaying.run(&finding.contract, || finding.fails_on(&before, &programs, &self.config));
+        let replayed = Activity::Replaying
+            .run(&finding.contract, || bellwether_diff::fails_on(finding, &before, &programs, &self.config));
         replayed.unwrap_or_else(|error| {
             output::note(&format!("warning: finding {} counts as new: on {}, {error}", finding.id, self.base.name));
             false
@@ -117,7 +117,7 @@ fn files_with_code(build: &Build) -> BTreeSet<SourceId> {
 /// The source files of the contracts in a finding's world. A recorded test may deploy any.
 fn files_of(finding: &Finding) -> BTreeSet<SourceId> {
     let harness = &finding.harness;
-    if finding.witness.flipped.is_some() {
+    if finding.proof.flipped().is_some() {
         let sources = (0..).map(SourceId).zip(&harness.build.sources);
         return sources.filter(|(_, source)| !source.foreign).map(|(id, _)| id).collect();
     }

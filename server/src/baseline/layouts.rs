@@ -5,12 +5,12 @@ use super::revision::{Baseline, commit_before};
 use crate::repository::Repository;
 use bellwether_campaign::Campaign;
 use bellwether_evm::code::may_be_upgraded;
-use bellwether_finding::{LAST_COMMIT, LayoutChecks};
 use bellwether_fuzzer::verdict::Skip;
 use bellwether_source::{
     compile::{Build, Compiler, Timeouts, Toolchain},
     project::{FileRole, Project, read_text},
 };
+use bellwether_upgrade::{LAST_COMMIT, LayoutChecks};
 use std::{
     path::PathBuf,
     sync::{Arc, OnceLock},

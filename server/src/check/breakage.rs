@@ -74,7 +74,7 @@ impl<'a> Breakage<'a> {
             (build.clone(), Arc::new(Programs::of(&build)))
         });
         // A finding stands unless a replay clears it.
-        contain(|| finding.fails_on(build, programs, &project.config)).unwrap_or(true)
+        contain(|| bellwether_diff::fails_on(finding, build, programs, &project.config)).unwrap_or(true)
     }
 
     /// A way to the failure of an old finding that the base does not have.

@@ -206,7 +206,7 @@ impl DiagnosticsContext<'_> {
                     message: (*role).to_owned(),
                 })
             });
-            let check = finding.failing_check().and_then(|range| self.location(finding, range));
+            let check = finding.failing_check.and_then(|range| self.location(finding, range));
             let check =
                 check.map(|location| DiagnosticRelatedInformation { location, message: "fails here".to_owned() });
             let steps = check.into_iter().chain(self.related_dependency(finding)).chain(steps).chain(causes);

@@ -15,6 +15,7 @@ const PAGES: &[(&str, &str)] = &[
     ("experiments.md", include_str!("../../../docs/experiments.md")),
     ("guide/record.md", include_str!("../../../docs/guide/record.md")),
     ("guide/upgrades.md", include_str!("../../../docs/guide/upgrades.md")),
+    ("levels.md", include_str!("../../../docs/levels.md")),
     ("names.md", include_str!("../../../docs/names.md")),
     ("properties.md", include_str!("../../../docs/properties.md")),
     ("search.md", include_str!("../../../docs/search.md")),

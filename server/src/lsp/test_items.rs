@@ -80,7 +80,7 @@ fn likely_causes(tests: &Tests) -> HashMap<String, String> {
 
 /// The current location of the check that fails, or else of the finding.
 fn failure_location(finding: &Finding, results: &Results, documents: &Documents) -> Option<Location> {
-    let (source, span) = finding.failing_check().unwrap_or((finding.place().source, finding.span));
+    let (source, span) = finding.failing_check.unwrap_or((finding.place().source, finding.span));
     let source = finding.harness.build.source(source);
     let tracked = documents.locate(&source.path, &source.text, span, results.text_on_disk(&source.path))?;
     let uri = documents.uri(&source.path)?;

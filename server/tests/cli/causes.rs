@@ -1,4 +1,4 @@
-//! A finding names the cause that its witness shows, and no other.
+//! A finding names the cause that its proof shows, and no other.
 
 use crate::{client::project::Project, support::given};
 

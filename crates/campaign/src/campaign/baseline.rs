@@ -3,9 +3,10 @@
 
 use super::missing_worlds::MissingWorlds;
 use bellwether_evm::code::{Programs, predecessor};
-use bellwether_finding::{Base, Finding, LayoutChecks};
-use bellwether_oracle::witness::Skip;
+use bellwether_finding::Finding;
+use bellwether_oracle::proof::Skip;
 use bellwether_source::{compile::Build, project::Config};
+use bellwether_upgrade::{Base, LayoutChecks};
 use bellwether_world::harness::{Harness, Key};
 use std::{collections::BTreeMap, sync::Arc};
 

@@ -1,6 +1,6 @@
 //! [`MissingWorlds`] remembers why a contract has no world behind a proxy.
 
-use bellwether_oracle::witness::Skip;
+use bellwether_oracle::proof::Skip;
 use bellwether_source::compile::{Build, Contract};
 use bellwether_world::harness::{Harness, Key};
 use std::{

@@ -9,7 +9,7 @@ use bellwether_fuzzer::{
         sessions::{Sessions, is_test_code},
     },
 };
-use bellwether_oracle::witness::Skip;
+use bellwether_oracle::proof::Skip;
 use bellwether_search::corpus::store::{CorpusStore, NewerFinding};
 use bellwether_source::{
     compile::{Build, ContractId},

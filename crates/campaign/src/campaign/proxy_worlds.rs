@@ -1,7 +1,7 @@
 //! Plans the worlds behind a proxy for a campaign, and records the upgrades that cannot be run.
 
 use super::{missing_worlds::Missing, model::Campaign};
-use bellwether_oracle::witness::{Checked, Skip};
+use bellwether_oracle::proof::{Checked, Skip};
 use bellwether_source::project::{Config, Level};
 use bellwether_world::harness::{Harness, Key, ProxyWorld};
 use std::sync::{Arc, Weak};

@@ -3,7 +3,7 @@
 use super::orphans::Orphans;
 use bellwether_finding::{NOT_REPLAYED, escape_terminal};
 use bellwether_fuzzer::{Session, Survey};
-use bellwether_oracle::{oracle::Violation, witness::Skip};
+use bellwether_oracle::{oracle::Violation, proof::Skip};
 use bellwether_search::corpus::store::NewerFinding;
 use bellwether_source::{compile::Build, project::Level};
 use std::{collections::BTreeSet, path::PathBuf, sync::Arc};

@@ -4,16 +4,17 @@ use super::{
     baseline::{Baseline, Compared, Outcome, contract_key},
     model::Campaign,
 };
-use bellwether_finding::{Discovery, LAST_COMMIT, LayoutChecks};
+use bellwether_finding::Discovery;
 use bellwether_fuzzer::{Remark, Session};
 use bellwether_oracle::{
     oracle::{LAYOUT_CHANGE, is_recomputed},
-    witness::{Checked, Skip, SkipKind},
+    proof::{Assumption, Checked, Skip, SkipKind},
 };
 use bellwether_source::{
     compile::{Build, ContractId},
     project::{Config, Level},
 };
+use bellwether_upgrade::{LAST_COMMIT, LayoutChecks};
 use bellwether_world::harness::{Harness, HarnessKind};
 use parking_lot::MutexGuard;
 use std::{
@@ -138,7 +139,9 @@ impl Campaign {
             };
             match checked {
                 Checked::Violated(found) if is_certain => findings.extend(found),
-                Checked::Violated(found) => findings.extend(found.into_iter().map(LayoutChecks::lowered)),
+                Checked::Violated(found) => {
+                    findings.extend(found.into_iter().map(|finding| finding.assuming(Assumption::UnmarkedUpgradeable)));
+                }
                 Checked::Skipped(skip) => skips.push(skip),
                 Checked::Held(()) | Checked::NotApplicable => {}
             }

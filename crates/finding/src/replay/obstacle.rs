@@ -4,7 +4,7 @@
 use crate::{saved::Saved, story::ending};
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{CallKind, Instruments, Status};
-use bellwether_oracle::witness::Skip;
+use bellwether_oracle::proof::Skip;
 use bellwether_world::{
     harness::{Checkpoints, ExecutedStep, Harness},
     input::{CallId, Deployment, FunctionId, InstanceId, Origin, Sequence, Setup, SetupStep, Transaction},

@@ -10,7 +10,7 @@ use bellwether_trace::{Frame, SourceStep, SourceTrace};
 const DEPENDENCIES: [&str; 3] = ["lib", "node_modules", "dependencies"];
 
 /// Whether a file belongs to an installed package, including a test library.
-pub(crate) fn is_installed(source: &Source) -> bool {
+pub fn is_installed(source: &Source) -> bool {
     source.foreign && source.name.split('/').any(|folder| DEPENDENCIES.contains(&folder))
 }
 

@@ -75,17 +75,17 @@ impl Finding {
 
     /// The step at which it fails, in a trace of its sequence on any build of the same sources.
     pub fn failure_in(&self, run: &TracedRun<'_>) -> Option<Failure> {
-        let (source, span) = self.failing_check().unwrap_or((self.violation.place.source, self.violation.place.span));
+        let (source, span) = self.failing_check.unwrap_or((self.violation.place.source, self.violation.place.span));
         let source = run.trace.build.source_at(&self.harness.build.source(source).path);
         let revert = run.trace.revert_in(run.headlines.len().checked_sub(1)?);
-        let annotation = self.witness.annotation.as_ref().map(|broken| broken.id);
+        let annotation = self.proof.annotation().map(|broken| broken.id);
         revert.or_else(|| run.trace.failed_check((source?, span), annotation))
     }
 
     fn trace_cause(&self) -> Option<Vec<CauseLine>> {
         let may_fail = self.story.steps.last().is_some_and(|last| last.failed)
             || traits(self.violation.oracle).user_check.is_some();
-        if !may_fail || self.stored.is_some() || self.witness.flipped.is_some() {
+        if !may_fail || self.stored.is_some() || self.proof.flipped().is_some() {
             return None;
         }
         let run = TracedRun::of(Replay::new(&self.harness, &self.sequence), 0);
@@ -97,7 +97,7 @@ impl Finding {
                 .sort_by_key(|input| !run.trace.writes[input.write].range.is_some_and(|at| contains(at, proved)));
         }
         // A test goes on after an assertion that only sets a flag, so its trace has no revert.
-        let flagged = if failure.is_revert { None } else { self.failing_check() };
+        let flagged = if failure.is_revert { None } else { self.failing_check };
         let mut lines = Vec::from_iter(flagged.map(|check| run.fails_at(check)));
         lines.extend(run.cause(&failure));
 

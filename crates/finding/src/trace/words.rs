@@ -8,7 +8,7 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Outcome, Status, cheatcode_with_secrets};
-use bellwether_oracle::witness::operands::operands;
+use bellwether_oracle::proof::operands::operands;
 use bellwether_source::compile::SourceRange;
 use bellwether_trace::{Callee, Clause, Decision, DefinitionKind, Frame, Input, Value, Write};
 use bellwether_world::input::{

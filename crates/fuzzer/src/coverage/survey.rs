@@ -24,7 +24,7 @@ use bellwether_evm::code::{BlockId, ProgramId, ProgramOutline, Programs, Stage};
 use bellwether_fork::panics::Activity;
 use bellwether_oracle::{
     oracle::{Place, UserCheck, Violation, enabled, traits},
-    witness::Skip,
+    proof::Skip,
 };
 use bellwether_search::corpus::{ReachedBy, Share};
 use bellwether_source::{

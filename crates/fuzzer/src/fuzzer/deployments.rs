@@ -278,7 +278,8 @@ impl Context {
             let judged = if is_judged { self.oracles.judge(step.executor, step.outcome) } else { Vec::new() };
             for violation in judged {
                 let sequence = || Sequence { setup: setup.clone(), transactions: Vec::new() };
-                let confirm = || session.confirm_if_claimed(&mut self.oracles, &sequence(), None, violation);
+                let confirm =
+                    || session.confirm_if_claimed(&mut self.oracles, &sequence(), None, violation).unwrap_or(false);
                 let meter = Meter::start();
                 let is_new = session.claim(violation, None, true, || path, confirm);
                 self.experiments.charge(&session, account_of(violation.oracle), meter.read(0), is_new);

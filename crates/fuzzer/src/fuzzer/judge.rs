@@ -15,11 +15,11 @@ use crate::{
 };
 use alloy_primitives::Bytes;
 use bellwether_evm::evm::{Executor, Outcome, Status};
-use bellwether_finding::finding_id;
+use bellwether_finding::{Unproven, finding_id};
 use bellwether_fork::fork::reads;
 use bellwether_oracle::{
-    oracle::{SAMPLED, Violation, is_stated, sample_index, traits},
-    witness::Checked,
+    oracle::{Rejection, SAMPLED, Violation, is_stated, sample_index, traits},
+    proof::Checked,
 };
 use bellwether_search::corpus::State;
 use bellwether_world::input::{CallId, InstanceId, Transaction};
@@ -151,7 +151,7 @@ impl Context {
         let (meter, runs_before) = (Meter::start(), self.oracles.runs());
         let may_retry = !is_limited || self.experiments.room(account) == Room::ForAll;
         let fingerprint = || fingerprint(state, transaction, executor.observation().path, &session.harness.calls);
-        let mut has_run = false;
+        let mut result = None;
         let confirm = || {
             let _phase = if is_stated(violation.oracle) {
                 tracing::trace_span!(target: "phase", "findings")
@@ -159,29 +159,25 @@ impl Context {
                 tracing::trace_span!(target: "phase", "experiments")
             }
             .entered();
-            has_run = true;
-            // Discard what an earlier violation has left.
-            (_, _) = (self.oracles.take_triage(), self.oracles.take_entered());
-            session.confirm_call(&mut self.oracles, state, transaction, violation)
+            let confirmed = session.confirm_call(&mut self.oracles, state, transaction, violation);
+            matches!(result.insert(confirmed), Ok(true))
         };
         let last = Some((&**state, transaction));
         let (is_new, missing) =
             reads::with_last_miss(|| session.claim(violation, last, may_retry, fingerprint, confirm));
-        if !has_run {
-            return 0;
-        }
+        let Some(result) = result else { return 0 };
         let runs = self.oracles.runs() - runs_before;
         match self.sampling.takes_all {
             true => self.experiments.charge_in_full(meter.read(0)),
             false => self.experiments.charge(session, account, meter.read(0), is_new),
         }
-        let result = self.oracles.take_triage();
+
         if is_new {
             session.refresh();
         } else if let Some(missing) = missing {
             self.records.record_missing(call, missing);
-        } else if !result.is_violated() {
-            let mut code = self.oracles.take_entered();
+        } else if let Err(Unproven::Rejected(rejection)) = result {
+            let Rejection { result, entered: mut code, .. } = *rejection;
             code.add(&executor.observation().blocks);
             session.shared.rejections().add(subject(), session.generation, result.clone(), &code);
             self.record_rejected(call, violation.oracle, result);

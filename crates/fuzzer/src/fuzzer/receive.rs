@@ -57,7 +57,7 @@ impl Context {
         let harness = &self.session.harness;
         for violation in last_violations(harness, &mut harness.executor(), &mut self.oracles, sequence) {
             if traits(violation.oracle).is_sampled || sequence.transactions.len() > self.max_depth + 1 {
-                let confirm = || self.session.confirm(&mut self.oracles, sequence, violation);
+                let confirm = || self.session.confirm(&mut self.oracles, sequence, violation).unwrap_or(false);
                 self.session.claim(violation, None, true, || 0, confirm);
             }
         }

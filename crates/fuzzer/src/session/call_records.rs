@@ -7,7 +7,7 @@ use bellwether_evm::{
 };
 use bellwether_finding::RevertCause;
 use bellwether_fork::fork::Missing;
-use bellwether_oracle::{oracle::Violation, witness::Skip};
+use bellwether_oracle::{oracle::Violation, proof::Skip};
 use bellwether_world::input::{CallId, PropertyKind, Sequence};
 use std::{
     collections::{BTreeMap, BTreeSet},

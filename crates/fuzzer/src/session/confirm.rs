@@ -5,22 +5,20 @@ mod proxy;
 pub(crate) mod relatives;
 pub(super) mod replay;
 pub(crate) mod retry;
+mod support;
 mod test_heir;
 
-use super::{findings::Entrance, model::Session, sessions::is_product};
+use super::{findings::Entrance, model::Session};
 use crate::event::Event;
-use bellwether_finding::{self as finding, Discovery, Finding, Unproven};
+use bellwether_finding::{self as finding, Confirmed, Discovery, Finding, Rank, Unproven};
 use bellwether_fork::budget::catch;
 use bellwether_oracle::{
-    attack::LastCall,
-    oracle::{self, OracleSet, UserCheck, Violation},
-    witness::Assumption,
+    attack::{LastCall, NOT_CHECKED},
+    oracle::{self, OracleSet, Rejection, Violation},
+    proof::{Assumption, Checked},
 };
 use bellwether_search::corpus::State;
-use bellwether_source::{
-    compile::{Build, ContractId, SourceRange},
-    project::{Level, Products},
-};
+use bellwether_source::project::Level;
 use bellwether_world::input::{Sequence, Transaction};
 use std::sync::Arc;
 
@@ -38,141 +36,83 @@ impl Session {
         violation: Violation,
         discovery: Discovery,
     ) -> Result<Finding, Unproven> {
-        let appraised =
-            finding::appraise(&self.harness, oracles, sequence, violation, self.level(&violation), discovery);
-        let runs = oracles.take_trial_runs();
-        self.shared.count_trial_runs(runs);
-        let (finding, config) = (appraised?, self.config());
-        if let Some(annotation) = &finding.witness.annotation {
-            self.shared.tallies().add_counterexample(annotation.id, finding.is_contradicted());
-        }
-        if finding.is_contradicted() {
-            self.findings.defer_invented(violation, runs + finding.sequence.len() as u64);
-            self.set_aside(oracles, finding.under(&config));
-            return Err(Unproven::NotClaimed);
-        }
-        if self.leaves_to_new_deployment(&finding) {
-            self.findings.defer(violation, runs + finding.sequence.len() as u64);
-            return Err(Unproven::NotClaimed);
-        }
-        let finding = self.triage_successor(finding, &config);
-        Ok(self.triage_support(finding, &self.harness.build.products(&config)).under(&config))
+        let confirmed = self.triage(oracles, sequence, violation, discovery)?;
+        Ok(self.finding_of(confirmed, oracles, discovery))
     }
 
-    /// Reports what a contradicted finding says about its world, if the user can correct that.
-    fn set_aside(&self, oracles: &mut OracleSet, finding: Finding) {
-        match finding.witness.assumptions.last() {
+    fn finding_of(&self, confirmed: Confirmed, oracles: &mut OracleSet, discovery: Discovery) -> Finding {
+        let level = self.level(&confirmed.violation);
+        confirmed.into_finding(oracles, level, discovery).under(&self.config())
+    }
+
+    /// Triages a sequence, and adds the assumptions that depend on the project's settings and on other sessions.
+    fn triage(
+        &self,
+        oracles: &mut OracleSet,
+        sequence: Sequence,
+        violation: Violation,
+        discovery: Discovery,
+    ) -> Result<Confirmed, Unproven> {
+        let (confirmed, runs) =
+            self.counting_runs(oracles, |oracles| finding::triage(&self.harness, oracles, sequence, violation));
+        let confirmed = confirmed?;
+        let cost = runs + confirmed.sequence.len() as u64;
+        if let Some(annotation) = confirmed.proof.annotation() {
+            self.shared.tallies().add_counterexample(annotation.id, confirmed.proof.is_contradicted());
+        }
+        if confirmed.proof.is_contradicted() {
+            self.findings.defer_invented(violation, cost);
+            return Err(self.set_aside(oracles, confirmed, discovery));
+        }
+        if self.leaves_to_new_deployment(&confirmed, discovery) {
+            self.findings.defer(violation, cost);
+            return Err(Unproven::SetAside);
+        }
+        if !confirmed.level().is_serious() {
+            return Ok(confirmed);
+        }
+        let config = self.config();
+        let assumption = self.bare_successor(&config).or_else(|| {
+            let is_serious = self.level(&violation).is_serious();
+            is_serious.then(|| support::assumption(&confirmed, &self.harness.build.products(&config)))?
+        });
+        Ok(confirmed.assuming(assumption))
+    }
+
+    /// Runs experiments, and counts their transactions.
+    fn counting_runs<T>(&self, oracles: &mut OracleSet, run: impl FnOnce(&mut OracleSet) -> T) -> (T, u64) {
+        let before = oracles.runs();
+        let result = run(oracles);
+        let runs = oracles.runs() - before;
+        self.shared.count_trial_runs(runs);
+        (result, runs)
+    }
+
+    /// Reports what a contradicted proof says about its world, if the user can correct that.
+    fn set_aside(&self, oracles: &mut OracleSet, confirmed: Confirmed, discovery: Discovery) -> Unproven {
+        let contradicted = confirmed.proof.world_assumptions().next_back().cloned();
+        match contradicted {
             Some(Assumption::MockSeizure(helper)) => {
                 let reason = format!("a failure needs `{helper}` of a mock, which takes another account's tokens");
-                oracles.skip_triage(reason, "add the token's file to `include` if the real token can do that");
+                let remedy = "add the token's file to `include` if the real token can do that";
+                return Unproven::Rejected(Rejection::of(Checked::skipped(NOT_CHECKED, reason, remedy)));
             }
             // Only the planned setup is worth a note.
-            Some(Assumption::InferredCallee) if finding.sequence.setup != self.harness.setup => {
-                let planned = Sequence { setup: self.harness.setup.clone(), ..finding.sequence };
-                if let Ok(shown) = self.describe(oracles, planned, finding.violation, finding.discovery) {
+            Some(Assumption::InferredCallee) if confirmed.sequence.setup != self.harness.setup => {
+                let planned = Sequence { setup: self.harness.setup.clone(), ..confirmed.sequence };
+                if let Ok(shown) = self.describe(oracles, planned, confirmed.violation, discovery) {
                     self.publish(Arc::new(shown));
                 }
             }
             Some(Assumption::InferredCallee) => {
-                let finding = Arc::new(finding);
+                let finding = Arc::new(self.finding_of(confirmed, oracles, discovery));
                 if self.findings.add_refused(finding.clone()) {
                     self.retry(&[&finding]);
                 }
             }
             _ => {}
         }
-    }
-
-    /// Lowers a finding in a test, mock or example to information, if the project has production contracts. The same
-    /// applies to production code that only such a contract exposes, since the inheriting contract is responsible for
-    /// its preconditions.
-    ///
-    /// User-written checks keep their level, except for functions that exist only to fail and a mock's assertions about
-    /// how it is called.
-    fn triage_support(&self, finding: Finding, products: &Products) -> Finding {
-        let build = &self.harness.build;
-        let (file, name) = build.qualified_name(self.harness.contract);
-        if finding.level < Level::Information
-            && let Some(support) = products.support(file, name)
-            && test_heir::needs_mock(&finding, products)
-        {
-            return finding.shown_by_support(support);
-        }
-        let is_settled = finding.level >= Level::Information || self.keeps_level(&finding, products);
-        if is_settled || !has_production_contract(build, products) {
-            return finding;
-        }
-        let names = finding.violation.place.names(build);
-        if let Some(support) = products.support(names.file, names.contract).map(str::to_owned) {
-            return finding.of_support(&support);
-        }
-        match self.shown_by(&finding, products).or_else(|| self.paid_by_support(&finding, products)) {
-            Some(support) => finding.shown_by_support(&support),
-            None => finding,
-        }
-    }
-
-    /// Whether a finding is a user's check that counts wherever it fails.
-    fn keeps_level(&self, finding: &Finding, products: &Products) -> bool {
-        let (build, place) = (&self.harness.build, finding.violation.place);
-        let names = place.names(build);
-        let is_in_support = products.support(names.file, names.contract).is_some();
-        let is_harness = oracle::is_harness(&self.harness);
-        match oracle::traits(finding.violation.oracle).user_check {
-            Some(UserCheck::Assertion) => {
-                let is_in_helper = is_in_support && !is_harness;
-                let is_of_mock =
-                    is_in_helper || place.is_all_of_its_function(build) || place.is_in_function_of_interface(build);
-                self.harness.is_in_assertion_mode() || !is_of_mock
-            }
-            // A mock may expose internal functions, which need not keep the annotations of its base.
-            Some(UserCheck::Annotation) => is_harness || is_in_support,
-            Some(UserCheck::Test) => true,
-            None => false,
-        }
-    }
-
-    /// The name that marks a contract as support code, if a theft calls that contract last and no production contract
-    /// loses ether. Production code has then only forwarded the funds of a test's router.
-    fn paid_by_support(&self, finding: &Finding, products: &Products) -> Option<String> {
-        let (harness, sequence) = (&self.harness, &finding.sequence);
-        let last = sequence.transactions.last().filter(|_| oracle::traits(finding.violation.oracle).takes_funds)?;
-        let (file, name) = harness.build.qualified_name(harness.contract_of(last.call.target)?);
-        let support = products.support(file, name)?;
-        let mut losers = Vec::new();
-        harness.run(&mut harness.executor(), sequence, |step| {
-            let instances = harness.calls.deployed();
-            let poorer = instances.filter(|(_, it)| step.after.balance(it.address) < step.before.balance(it.address));
-            losers = poorer.filter_map(|(id, _)| harness.contract_of(id)).collect();
-        });
-        let is_theirs = !losers.is_empty() && losers.iter().all(|id| !is_product(&harness.build, products, *id));
-        is_theirs.then(|| support.to_owned())
-    }
-
-    /// The name that marks a contract as support code, if all of these hold:
-    /// - every call of the finding goes to such a contract;
-    /// - no production contract of this world contains the failing code;
-    /// - that code is a dependency's, or is called from a function that the support contract declares itself.
-    fn shown_by(&self, finding: &Finding, products: &Products) -> Option<String> {
-        let (build, place) = (&self.harness.build, finding.violation.place);
-        let is_of_dependency = build.source(place.source).foreign;
-        let support = |id: ContractId| {
-            let contract = build.contract(id);
-            products.support(&build.source(contract.source).name, &contract.name)
-        };
-        let mut shown_by = None;
-        for transaction in &finding.sequence.transactions {
-            let id = self.harness.contract_of(transaction.call.target)?;
-            let contract = build.contract(id);
-            let declares = |(source, span): SourceRange| source == contract.source && contract.span.contains(span);
-            if !is_of_dependency && !self.harness.definition(transaction.call).is_some_and(declares) {
-                return None;
-            }
-            shown_by = Some(support(id)?.to_owned());
-        }
-        let mut code = self.harness.code().iter().map(|id| self.harness.programs.get(*id).contract);
-        let is_in_product = |id: ContractId| support(id).is_none() && place.is_in_code(&build.contract(id).runtime);
-        shown_by.filter(|_| !code.any(is_in_product))
+        Unproven::SetAside
     }
 
     /// Claims a violation, and runs `confirm` if that succeeds: for the first fuzzer that sees it, and never for an
@@ -208,15 +148,15 @@ impl Session {
         })
     }
 
-    /// Confirms a claimed violation of a transaction on a state. Most candidates are triaged many times before one is
-    /// proved, so triage comes first, and the replay from a clean world only if triage accepts it.
+    /// Confirms a claimed violation of a transaction on a state. Most candidates are rejected many times before one is
+    /// proved, so the oracle first tries on the kept state, and triage replays from a clean world only if it succeeds.
     pub(crate) fn confirm_call(
         &self,
         oracles: &mut OracleSet,
         state: &State,
         transaction: &Transaction,
         violation: Violation,
-    ) -> bool {
+    ) -> Result<bool, Unproven> {
         let sequence = state.sequence_with(transaction);
         let start = state.ancestors().last().unwrap_or(state).snapshot.clone();
         let last = LastCall { transaction, before: state.snapshot.clone(), start };
@@ -230,53 +170,71 @@ impl Session {
         sequence: &Sequence,
         last: Option<LastCall<'_>>,
         violation: Violation,
-    ) -> bool {
-        let is_claimed = oracles.triage(&violation, &self.harness, sequence, last).violation().is_some_and(|it| {
-            it.caveats.is_empty() || it.most() < Level::Off && !self.findings.reports(&violation, it.most())
-        });
-        let runs = oracles.take_trial_runs();
-        self.shared.count_trial_runs(runs);
-        if !is_claimed {
-            self.findings.defer(violation, runs);
-            return self.confirm_referral(oracles, sequence);
-        }
-        self.confirm(oracles, sequence, violation)
+    ) -> Result<bool, Unproven> {
+        let (proof, runs) =
+            self.counting_runs(oracles, |oracles| oracles.prove(&violation, &self.harness, sequence, last));
+        let unproven = match proof {
+            Err(rejection) => Unproven::Rejected(rejection),
+            Ok(proof)
+                if proof.has_caveats()
+                    && (proof.is_contradicted() || self.findings.reports(&violation, proof.level())) =>
+            {
+                Unproven::SetAside
+            }
+            Ok(_) => return self.confirm(oracles, sequence, violation),
+        };
+        self.findings.defer(violation, runs);
+        self.confirm_referral(oracles, sequence, &unproven).ok_or(unproven)
     }
 
-    /// Confirms the other violation that the latest triage of this sequence came across, if any.
-    pub(super) fn confirm_referral(&self, oracles: &mut OracleSet, sequence: &Sequence) -> bool {
-        oracles.take_referral().is_some_and(|(other, transactions)| {
-            self.findings.get(&other).is_none_or(|known| known.is_provisional())
-                && self.confirm(oracles, &Sequence { setup: sequence.setup.clone(), transactions }, other)
-        })
+    /// Confirms the other violation that an oracle came across when it rejected this sequence, if any. Returns whether it is new.
+    pub(super) fn confirm_referral(
+        &self,
+        oracles: &mut OracleSet,
+        sequence: &Sequence,
+        unproven: &Unproven,
+    ) -> Option<bool> {
+        let Unproven::Rejected(rejection) = unproven else { return None };
+        let (other, transactions) = rejection.referral.clone()?;
+        if self.findings.get(&other).is_some_and(|known| !known.is_provisional()) {
+            return None;
+        }
+        self.confirm(oracles, &Sequence { setup: sequence.setup.clone(), transactions }, other).ok()
     }
 
     /// Confirms a claimed violation and reports the finding with its full sequence, which is shrunk later. Returns whether it is
     /// new: a finding that is confirmed again and again must not keep the session from going idle.
-    pub(crate) fn confirm(&self, oracles: &mut OracleSet, sequence: &Sequence, violation: Violation) -> bool {
+    pub(crate) fn confirm(
+        &self,
+        oracles: &mut OracleSet,
+        sequence: &Sequence,
+        violation: Violation,
+    ) -> Result<bool, Unproven> {
         let elapsed = Some(self.shared.started.elapsed());
         let discovery = Discovery { seed: self.seed, executions: self.executions(), elapsed };
-        match self.describe(oracles, sequence.clone(), violation, discovery) {
-            Ok(finding) => {
-                let is_assumed = finding.is_provisional() && !finding.witness.assumptions.is_empty();
-                let is_new = self.publish(Arc::new(finding));
-                if is_assumed {
-                    self.findings.defer_invented(violation, sequence.len() as u64);
-                }
-                return is_new;
+        let finding = self.describe(oracles, sequence.clone(), violation, discovery).inspect_err(|unproven| {
+            if matches!(unproven, Unproven::NotShown) {
+                self.record_unreproduced(sequence, violation);
+            } else {
+                self.findings.defer(violation, 0);
             }
-            Err(Unproven::NotClaimed) => self.findings.defer(violation, 0),
-            Err(Unproven::NotShown) => {
-                tracing::warn!(contract = %self.harness.compiled().name, ?violation, "not reproduced from a fresh deployment");
-                // Another sequence may reproduce it.
-                self.findings.defer(violation, sequence.transactions.len() as u64);
-                // A test says so in its own verdict.
-                if oracle::is_stated(violation.oracle) && self.harness.calls.test_rules().is_none() {
-                    self.findings.add_unreproduced(violation);
-                }
-            }
+        })?;
+        let is_assumed = finding.is_provisional() && finding.proof.varies_world();
+        let is_new = self.publish(Arc::new(finding));
+        if is_assumed {
+            self.findings.defer_invented(violation, sequence.len() as u64);
         }
-        false
+        Ok(is_new)
+    }
+
+    fn record_unreproduced(&self, sequence: &Sequence, violation: Violation) {
+        tracing::warn!(contract = %self.harness.compiled().name, ?violation, "not reproduced from a fresh deployment");
+        // Another sequence may reproduce it.
+        self.findings.defer(violation, sequence.transactions.len() as u64);
+        // A test says so in its own verdict.
+        if oracle::is_stated(violation.oracle) && self.harness.calls.test_rules().is_none() {
+            self.findings.add_unreproduced(violation);
+        }
     }
 
     /// Like `confirm`, for a sequence that a stage has chosen without showing it to the oracles.
@@ -312,12 +270,29 @@ impl Session {
     }
 
     /// The finding with another sequence, if triage accepts that sequence at no lower level and in no less real a world.
-    pub(super) fn claimed(&self, oracles: &mut OracleSet, original: &Finding, sequence: &Sequence) -> Option<Finding> {
+    pub(super) fn claimed(
+        &self,
+        oracles: &mut OracleSet,
+        original: &Finding,
+        sequence: &Sequence,
+    ) -> Result<Finding, Unproven> {
         if original.sequence == *sequence {
-            return Some(Finding::clone(original));
+            return Ok(Finding::clone(original));
         }
-        let other = self.describe(oracles, sequence.clone(), original.violation, original.discovery).ok()?;
-        (other.most <= original.most && other.rank() <= original.rank()).then_some(other)
+        let confirmed = self.as_good_as(oracles, original, sequence)?;
+        Ok(self.finding_of(confirmed, oracles, original.discovery))
+    }
+
+    /// Like `claimed`, without the words.
+    pub(super) fn as_good_as(
+        &self,
+        oracles: &mut OracleSet,
+        original: &Finding,
+        sequence: &Sequence,
+    ) -> Result<Confirmed, Unproven> {
+        let other = self.triage(oracles, sequence.clone(), original.violation, original.discovery)?;
+        let is_as_good = other.level() <= original.most && Rank::of(&self.harness, &other.proof) <= original.rank();
+        if is_as_good { Ok(other) } else { Err(Unproven::SetAside) }
     }
 
     /// Reports a finding again with a shorter sequence, while its shrinking goes on.
@@ -337,13 +312,4 @@ impl Session {
             self.emit(Event::Shrunk { generation: self.generation, finding });
         }
     }
-}
-
-/// Whether the project has a deployable production contract.
-fn has_production_contract(build: &Build, products: &Products) -> bool {
-    let is_own = |id| {
-        let contract = build.contract(id);
-        contract.is_deployable() && !build.source(contract.source).foreign
-    };
-    build.contract_ids().any(|id| is_own(id) && is_product(build, products, id))
 }

@@ -10,7 +10,7 @@ pub(crate) use entrance::Entrance;
 use bellwether_finding::Finding;
 use bellwether_oracle::{
     oracle::{Violation, is_recomputed, traits},
-    witness::Skip,
+    proof::Skip,
 };
 use bellwether_source::project::{Config, Level};
 use parking_lot::{Mutex, MutexGuard};

@@ -251,7 +251,13 @@ impl Session {
             failed.is_some_and(|(length, violation)| {
                 let prefix =
                     Sequence { setup: sequence.setup.clone(), transactions: sequence.transactions[..length].to_vec() };
-                self.claim(violation, None, true, || 0, || self.confirm(&mut oracles, &prefix, violation))
+                self.claim(
+                    violation,
+                    None,
+                    true,
+                    || 0,
+                    || self.confirm(&mut oracles, &prefix, violation).unwrap_or(false),
+                )
             })
         })
     }
@@ -565,7 +571,7 @@ impl Session {
         if let Event::Found { finding, .. } = &event
             && let Some(edit) = &self.edit
             && is_stated(finding.violation.oracle)
-            && finding.most <= Level::Warning
+            && finding.most.is_serious()
         {
             let place = finding.violation.place;
             edit.close_check(&finding.harness.build, (place.source, place.span));

@@ -4,7 +4,7 @@
 use super::model::Session;
 use crate::event::Event;
 use bellwether_fork::panics::{Activity, InternalError};
-use bellwether_oracle::witness::Skip;
+use bellwether_oracle::proof::Skip;
 
 impl Session {
     /// Does some work on the session. `None` if that panics, which is recorded and reported.

@@ -8,7 +8,7 @@ use bellwether_evm::{
 };
 use bellwether_oracle::{
     oracle::{SAMPLED, sample_index},
-    witness::Checked,
+    proof::Checked,
 };
 use bellwether_world::{
     harness::Harness,

@@ -4,7 +4,7 @@ use super::model::Session;
 use bellwether_evm::code::Layout;
 use bellwether_oracle::{
     oracle::{LAYOUT_CHANGE, sampled},
-    witness::Skip,
+    proof::Skip,
 };
 use bellwether_source::{
     compile::{Build, ContractId, SourceId},

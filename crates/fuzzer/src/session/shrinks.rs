@@ -129,7 +129,7 @@ impl Shrinks {
     fn best_of(&mut self, job: &Job) -> Option<Finding> {
         let best = job.shrinker.best();
         let reported = self.session.findings.get(&job.first.violation).filter(|reported| reported.sequence != *best)?;
-        catch(|| self.session.claimed(&mut self.oracles, &reported, best)).ok()?
+        catch(|| self.session.claimed(&mut self.oracles, &reported, best)).ok()?.ok()
     }
 
     /// Reports a finding's shrunk sequence. If triage rejects it, returns a job that shrinks the original again and
@@ -137,16 +137,18 @@ impl Shrinks {
     fn finish(&mut self, job: &Job) -> Option<Job> {
         let original = self.session.findings.get(&job.first.violation)?;
         let shorter = self.session.claimed(&mut self.oracles, &original, job.shrinker.best());
-        if shorter.is_none() && self.session.confirm_referral(&mut self.oracles, job.shrinker.best()) {
+        if let Err(unproven) = &shorter
+            && self.session.confirm_referral(&mut self.oracles, job.shrinker.best(), unproven) == Some(true)
+        {
             // The smaller amounts need no privilege, and that finding replaces this one.
             return None;
         }
-        if shorter.is_none() && job.condition == Condition::Shown {
+        if shorter.is_err() && job.condition == Condition::Shown {
             let shrinker = Shrinker::of(original.sequence.clone());
             let first = job.first.clone();
             return Some(Job { first, shrinker, condition: Condition::Claimed, gas: 0, reported_at: 0, ..*job });
         }
-        let shrunk = Finding { shrunk: true, ..shorter.unwrap_or_else(|| Finding::clone(&original)) };
+        let shrunk = Finding { shrunk: true, ..shorter.unwrap_or_else(|_| Finding::clone(&original)) };
         self.session.replace_by_shorter(shrunk.clone());
         // Shrinking may have fitted the calls to invented arguments.
         self.session.retry(&[&shrunk, &job.first]);
@@ -176,7 +178,9 @@ impl Shrinks {
             // Triage takes many runs.
             slice.transactions += SLICE / CLAIMS;
             let original = session.findings.get(violation);
-            Some(original.is_some_and(|original| session.claimed(oracles, &original, candidate).is_some()))
+            Some(original.is_some_and(|original| {
+                original.sequence == *candidate || session.as_good_as(oracles, &original, candidate).is_ok()
+            }))
         };
         let ended = shrinker.run(harness, |candidate| catch(|| holds(candidate)).ok().flatten());
         *gas += slice.gas - before;

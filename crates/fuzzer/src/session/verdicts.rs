@@ -9,7 +9,7 @@ use bellwether_evm::evm::BlockSet;
 use bellwether_finding::Finding;
 use bellwether_oracle::{
     oracle::traits,
-    witness::{Checked, Skip, SkipKind},
+    proof::{Checked, Skip, SkipKind},
 };
 use bellwether_source::compile::{Build, ContractId, NodeKind};
 use bellwether_world::{
@@ -244,8 +244,8 @@ impl Results<'_> {
             if let Some(skip) = finding.pending() {
                 return Checked::Skipped(skip);
             }
-            if let Some(why) = finding.witness.undecided {
-                return Checked::Skipped(not_run(why));
+            if let Some(why) = finding.proof.undecided() {
+                return Checked::Skipped(not_run(why.to_string()));
             }
             let location = |it: &Finding| (it.violation.oracle, it.violation.place);
             let reported = self.reported.iter().find(|it| location(it) == location(finding)).unwrap_or(finding);

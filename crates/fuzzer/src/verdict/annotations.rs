@@ -10,7 +10,7 @@ use crate::{
     session::tallies::Tally,
 };
 use bellwether_evm::code::Lineage;
-use bellwether_oracle::witness::{Skip, SkipKind};
+use bellwether_oracle::proof::{Skip, SkipKind};
 use bellwether_source::{
     compile::{CompiledAnnotation, SourceRange, Span},
     spec::{Expression, Kind},

@@ -14,7 +14,7 @@ use crate::{
 use bellwether_finding::Finding;
 use bellwether_oracle::{
     oracle::Violation,
-    witness::{Skip, SkipKind},
+    proof::{Skip, SkipKind},
 };
 use bellwether_source::compile::SourceRange;
 use bellwether_world::{

@@ -15,7 +15,7 @@ pub use super::session::{
     verdicts::{TestFailure, TestStatus, TestVerdict},
 };
 pub use annotations::AnnotationVerdict;
-pub use bellwether_oracle::witness::{Checked, Skip, SkipKind};
+pub use bellwether_oracle::proof::{Checked, Skip, SkipKind};
 pub use blame::judge_tests;
 pub use history::History;
 pub use model::{Checks, Verdict, summary};

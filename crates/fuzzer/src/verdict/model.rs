@@ -1,6 +1,6 @@
 //! The types of a verdict.
 
-use bellwether_oracle::witness::Checked;
+use bellwether_oracle::proof::Checked;
 use bellwether_world::input::print::counted;
 use std::fmt;
 

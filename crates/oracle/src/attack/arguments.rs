@@ -1,7 +1,7 @@
 //! Varies the arguments of a call that fails a check.
 
 use super::lab::Lab;
-use crate::witness::ComparedWord;
+use crate::proof::ComparedWord;
 use alloy_primitives::U256;
 use bellwether_world::{
     input::{Field, Transaction, Type, ValuePart},

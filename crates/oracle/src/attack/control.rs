@@ -3,12 +3,12 @@
 use super::{effects::callee, lab::Lab};
 use crate::{
     experiment::{Intervention, Scenario},
-    witness::{Checked, Skip, Violation},
+    proof::{Checked, Skip, Violation},
 };
 use bellwether_evm::{code::Stage, evm::Status};
 use bellwether_world::world::is_actor;
 
-pub(crate) const NOT_CHECKED: &str = "not fully checked";
+pub const NOT_CHECKED: &str = "not fully checked";
 const REVIEW: &str = "review it by hand, or switch that oracle off";
 
 impl Lab<'_> {

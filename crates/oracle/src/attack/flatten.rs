@@ -7,7 +7,7 @@ use crate::{
         Intervention::{self, React, Replace},
         Run, Scenario,
     },
-    witness::Violation,
+    proof::Violation,
 };
 use alloy_primitives::U256;
 use bellwether_world::{

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     experiment::{Scenario, map_accounts},
-    witness::{Checked, Witness},
+    proof::{Checked, Proof},
 };
 use bellwether_evm::evm::TEST_ADDRESS;
 use bellwether_source::names::is_called_initializer;
@@ -48,25 +48,27 @@ impl<'a> Lab<'a> {
         Some(last)
     }
 
-    /// The judgement with a witness that starts from the real setup.
-    pub(crate) fn unfocus(&mut self, judgement: Checked<(), Witness>) -> Checked<(), Witness> {
-        let Checked::Violated(mut witness) = judgement else { return judgement };
-        if self.rejects_for_wait(&witness) {
+    /// The judgement with a proof that starts from the real setup, and has the assumptions that the experiments have recorded.
+    pub(crate) fn unfocus(&mut self, judgement: Checked<(), Proof>) -> Checked<(), Proof> {
+        let Checked::Violated(mut proof) = judgement else { return judgement };
+        if self.rejects_for_wait(&proof) {
             return Checked::NotApplicable;
         }
-        if let Some(calls) = witness.sequence.as_mut().filter(|_| self.subject.id != InstanceId::MAIN) {
+        if let Some(calls) = proof.attack.as_mut().filter(|_| self.subject.id != InstanceId::MAIN) {
             if !self.is_configured_for(calls) {
                 return Checked::NotApplicable;
             }
             if let Some(Creation { calls: earlier, start, .. }) = self.creation.take() {
-                if let Some(blame) = &mut witness.blame {
+                if let Some(blame) = &mut proof.blame {
                     (blame.from, blame.fault) = (blame.from + earlier.len(), blame.fault + earlier.len());
                 }
                 calls.splice(..0, earlier);
                 (self.start, self.focused_calls) = (Some(start), None);
             }
         }
-        Checked::Violated(witness)
+        let Proof { assumptions, initializer, .. } = std::mem::take(&mut self.draft);
+        proof.initializer = proof.initializer.or(initializer);
+        Checked::Violated(assumptions.into_iter().fold(proof, Proof::assuming))
     }
 
     fn called_subject(&self) -> Option<Subject<'a>> {

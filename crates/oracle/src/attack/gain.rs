@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     experiment::{Amount, Asset, Intervention, Ledger, Record, Run, Scenario, Term, Transfer, magnitude},
-    witness::Violation,
+    proof::Violation,
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::FailureKind;

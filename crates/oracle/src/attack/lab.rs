@@ -9,11 +9,11 @@ use super::{
 };
 use crate::{
     experiment::{Asset, Intervention, Ledger, Override, Record, Run, Runner, Scenario, panics::Proofs},
-    witness::{Checked, Counterfactual, Violation, Witness},
+    proof::{Assumption, Counterfactual, Grounds, Proof, Violation},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Executor, Outcome, Snapshot};
-use bellwether_source::project::{Level, Products};
+use bellwether_source::project::Products;
 use bellwether_world::{
     harness::Harness,
     input::{InstanceId, MadeCalls, Sequence, Setup, Transaction, Value},
@@ -46,7 +46,7 @@ pub(super) struct Creation {
     pub(super) is_drawn: bool,
 }
 
-/// The context in which an oracle triages one violation: a sequence, a runner, and the observed roles of the functions.
+/// The context in which an oracle tries to prove one violation: a sequence, a runner, and the observed roles of the functions.
 pub struct Lab<'a> {
     pub(crate) harness: &'a Harness,
     pub(crate) runner: Runner<'a>,
@@ -58,12 +58,11 @@ pub struct Lab<'a> {
     pub(crate) detect: &'a mut Detector<'a>,
     /// `None` if the violation happens during setup.
     pub(crate) last: Option<LastCall<'a>>,
-    /// The evidence that the experiments have gathered so far.
-    pub(crate) witness: Witness,
+    /// What the experiments have recorded so far for the proof.
+    pub(crate) draft: Proof,
     /// Whether attacks may be built around the sequence. A shrunk sequence must be the attack itself.
     pub(crate) may_search: bool,
-    /// The result of the judges, if they found no exploit.
-    pub(crate) judgement: Checked<(), Witness>,
+
     /// Whether an experiment needed one of the [starts](Self::starts), and there was none.
     pub(crate) is_undeployed: bool,
     /// Whether an attack was set aside because one of the project's mocks decides on its sender.
@@ -78,7 +77,7 @@ pub struct Lab<'a> {
     /// The transactions that concern the subject, unless it is the main instance.
     pub(super) focused_calls: Option<Vec<Transaction>>,
     pub(super) deposits: OnceCell<Vec<SetupDeposit>>,
-    /// Whether a witness was set aside because it needs a wait of the setup.
+    /// Whether a proof was set aside because it needs a wait of the setup.
     pub(super) needs_wait: bool,
     /// The state after the sequence's own setup, and after the subject's creation.
     pub(super) start: Option<Rc<Snapshot>>,
@@ -101,7 +100,7 @@ impl<'a> Lab<'a> {
         products: &'a Products,
         detect: &'a mut Detector<'a>,
     ) -> Self {
-        let (runner, witness) = (Runner::new(harness, executor, BUDGET), Witness::default());
+        let runner = Runner::new(harness, executor, BUDGET);
         let start = last.as_ref().map(|last| Rc::new(last.start.clone()));
         Self {
             harness,
@@ -112,9 +111,9 @@ impl<'a> Lab<'a> {
             made,
             detect,
             last,
-            witness,
+            draft: Proof::default(),
             may_search: true,
-            judgement: Checked::NotApplicable,
+
             is_undeployed: false,
             has_mock_authority: false,
             referral: None,
@@ -146,13 +145,18 @@ impl<'a> Lab<'a> {
     }
 
     /// Records the experiment that proves the violation.
-    pub(crate) fn prove(&mut self, proof: Counterfactual) {
-        self.witness.counterfactual = Some(proof);
+    pub(crate) fn record(&mut self, counterfactual: Counterfactual) {
+        self.draft.counterfactual = Some(counterfactual);
     }
 
-    /// Caps the level of the finding, which then states the reason. Another sequence may still prove more.
-    pub(crate) fn lower(&mut self, level: Level, reason: impl Into<String>) {
-        self.witness.caveats.push((level, reason.into()));
+    /// Records something that the proof does not show.
+    pub(crate) fn assume(&mut self, assumption: Assumption) {
+        self.draft.assume(assumption);
+    }
+
+    /// The proof with these grounds, and with what the experiments have recorded.
+    pub(crate) fn conclude(&mut self, grounds: Grounds) -> Proof {
+        Proof { grounds, ..std::mem::take(&mut self.draft) }
     }
 
     /// All transactions, from the state after the setup.

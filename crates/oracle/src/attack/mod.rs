@@ -28,10 +28,10 @@ mod waits;
 
 pub use self::lab::LastCall;
 pub(crate) use self::{
-    control::NOT_CHECKED,
     ordinary::{Ordinary, UNIT},
     roles::{Roles, numbers},
     sighting::Sighting,
     subject::Subject,
 };
+pub use control::NOT_CHECKED;
 pub use lab::Lab;

@@ -13,7 +13,7 @@ use crate::{
         Intervention::{self, Drop, Insert, Postpone, Repeat, Replace, Scale},
         Override, Record, Scenario, Select, map_amounts,
     },
-    witness::Violation,
+    proof::Violation,
 };
 use alloy_primitives::U256;
 use bellwether_source::names;

@@ -12,7 +12,7 @@ use crate::{
         Intervention::{Insert, React, Replace},
         Scenario, map_amounts,
     },
-    witness::Violation,
+    proof::Violation,
 };
 use alloy_primitives::{Address, U256};
 use bellwether_world::{

@@ -3,7 +3,7 @@
 use super::lab::Lab;
 use crate::{
     experiment::{Intervention, Run, Scenario},
-    witness::Violation,
+    proof::Violation,
 };
 use bellwether_evm::evm::{Failure, Outcome, Preimage, Snapshot};
 use bellwether_world::{

@@ -3,8 +3,10 @@
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{Address, B256, Log, U256, U512, aliases::I512, b256};
 use bellwether_evm::evm::{TRANSFER_BATCH, TRANSFER_SINGLE};
-use bellwether_world::harness::Harness;
-use bellwether_world::input::{brief::short, print::amount};
+use bellwether_world::{
+    harness::Harness,
+    input::{brief::short, print::amount},
+};
 use std::collections::BTreeMap;
 
 /// `Transfer(address,address,uint256)` of ERC-20 and ERC-721.

@@ -7,7 +7,7 @@ use crate::{
         Divergence, Experiment, Intervention, Observable, Override, Relation, Run, Runner, Scenario, Select,
         map_amounts,
     },
-    witness::{Arrival, Counterfactual, Difference, Place, Violation},
+    proof::{Arrival, Counterfactual, Difference, Place, Violation},
 };
 use alloy_primitives::U256;
 use bellwether_evm::evm::{Branch, Failure, FailureKind, Operator, Status, Wrap};
@@ -26,13 +26,13 @@ pub fn difference(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Differe
         let Some((difference, proof)) = saturate(&mut lab.runner, &scenario, &failure, violation.place) else {
             return Some(Judgement::Held(()));
         };
-        lab.prove(proof);
+        lab.record(proof);
         Some(Judgement::Violated(difference))
     })
 }
 
 /// Compares a one-call scenario with the run in which the instruction of a failure saturates.
-pub(crate) fn saturate(
+fn saturate(
     runner: &mut Runner<'_>,
     scenario: &Scenario,
     failure: &Failure,

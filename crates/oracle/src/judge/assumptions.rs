@@ -5,12 +5,12 @@ use super::{
     attacker::{self, StrangerPower},
     caveats::is_division,
     checks::has_made_up_operand,
-    operands::needs_attackers_answers,
+    operands::{needs_attackers_answers, needs_invented_token},
 };
 use crate::{
     attack::{Lab, UNIT},
     experiment::{Intervention, Scenario, map_amounts},
-    witness::{Assumption, Grounds, Violation},
+    proof::{Assumption, Grounds, Proof, Violation},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_source::compile::SourceId;
@@ -26,19 +26,25 @@ const MAX_ANSWER_BITS: usize = 128;
 /// The most decimals that a real token or feed has. Heuristic.
 const MAX_DECIMALS: u8 = 36;
 
-/// The assumption about values that a violation needs. Arithmetic fails for some numbers in any contract, so grounds
-/// that rest on it need more realistic values than others do.
-pub(crate) fn needed(
-    lab: &mut Lab<'_>,
-    calls: &[Transaction],
-    violation: &Violation,
-    grounds: &Grounds,
-) -> Option<Assumption> {
-    let of_arithmetic = match grounds {
+/// The assumption about its world that the proof of an error or a warning needs. `is_check` says that the violation does not
+/// depend on who makes the call.
+pub(crate) fn needed(lab: &mut Lab<'_>, violation: &Violation, proof: &Proof, is_check: bool) -> Option<Assumption> {
+    if !proof.level().is_serious() || proof.blame.is_some() || lab.runner.is_exhausted() {
+        return None;
+    }
+    if needs_only_dependencies(lab, proof.attack.as_deref(), violation) {
+        return Some(Assumption::OnlyDependencies);
+    }
+    if is_check && needs_invented_token(lab, violation) {
+        return Some(Assumption::LyingToken);
+    }
+    // Arithmetic fails for some numbers in any contract, so it needs more realistic values than other grounds do.
+    let of_arithmetic = match proof.grounds {
         Grounds::LedThere { .. } => needed_by_failed_check(lab, violation),
         Grounds::Wraps(_) => needed_by_overflow(lab, violation),
         _ => None,
     };
+    let calls = proof.attack.as_ref().unwrap_or(&lab.sequence.transactions);
     of_arithmetic.or_else(|| unrealistic_answers(lab, calls, violation))
 }
 
@@ -69,11 +75,7 @@ fn needed_by_overflow(lab: &mut Lab<'_>, violation: &Violation) -> Option<Assump
 }
 
 /// Whether a violation is in a dependency, and needs no call of the project's own code. The project has no line to fix then.
-pub(crate) fn needs_only_dependencies(
-    lab: &mut Lab<'_>,
-    attack: Option<&[Transaction]>,
-    violation: &Violation,
-) -> bool {
+fn needs_only_dependencies(lab: &mut Lab<'_>, attack: Option<&[Transaction]>, violation: &Violation) -> bool {
     let harness = lab.harness;
     if !is_dependency(harness, violation.place.source) || is_dependency(harness, harness.compiled().source) {
         return false;

@@ -7,11 +7,10 @@ use crate::{
         senders::{ROLES, Role, recast},
     },
     experiment::{Divergence, Intervention, Run, Scenario, Select},
-    witness::{Counterfactual, Violation},
+    proof::{Assumption, Counterfactual, Violation},
 };
 use alloy_primitives::{Address, address};
 use bellwether_evm::evm::{FailureKind, Snapshot};
-use bellwether_source::project::Level;
 use bellwether_world::{
     harness::Harness,
     input::{Instance, Origin, Transaction, packed::has_part},
@@ -54,10 +53,9 @@ pub(crate) fn unprivileged_operation(lab: &mut Lab<'_>, violation: &Violation) -
     let Some((unprivileged_attack, proof)) = strongest(lab, &lab.sequence.transactions, &ROLES[..4], violation) else {
         return Strangers::default();
     };
-    lab.prove(proof);
+    lab.record(proof);
     if is_permitted_by_stand_in(lab, &unprivileged_attack.attack) {
-        let reason = "a stand-in answers that the caller is allowed, so add the real contract to `[world]`";
-        lab.witness.caveats.push((Level::Information, reason.to_owned()));
+        lab.assume(Assumption::PermittedByStandIn);
     }
     unprivileged_attack
 }

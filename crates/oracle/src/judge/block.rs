@@ -5,7 +5,7 @@ use super::judgement::{Judgement, first_violation, judged};
 use crate::{
     attack::{Lab, Sighting},
     experiment::{Asset, Divergence, Intervention, Override, Record, Runner, Scenario, magnitude},
-    witness::{Counterfactual, Moved, Mover, Place, RandomWord, Violation},
+    proof::{Counterfactual, Moved, Mover, Place, RandomWord, Violation},
 };
 use alloy_primitives::{Address, B256, U256};
 use bellwether_evm::{
@@ -140,9 +140,9 @@ impl Shift {
     }
 }
 
-/// The draw that the last step makes from the block value that it reads at `place`, and whether it uses that value as
-/// entropy. A number or timestamp is shifted only there, since the same step may also check a deadline.
-pub(crate) fn draw_at(lab: &mut Lab<'_>, mover: Mover, place: Place) -> Option<(Draw, bool)> {
+/// The draw that the last step makes from the block value that it reads at `place`, whether it uses that value as
+/// entropy, and the word that differs in another block. A number or timestamp is shifted only there, since the same step may also check a deadline.
+pub(crate) fn draw_at(lab: &mut Lab<'_>, mover: Mover, place: Place) -> Option<(Draw, bool, Option<RandomWord>)> {
     // A test's `setUp()` is many calls in one step, which would all be shifted. The inferred world runs each on its own.
     if lab.last.is_none() && lab.harness.observed_in().is_some() {
         return None;
@@ -152,7 +152,7 @@ pub(crate) fn draw_at(lab: &mut Lab<'_>, mover: Mover, place: Place) -> Option<(
     let read = *reads.iter().find(|read| read.range == (place.source, place.span))?;
     let has_other_reads = reads.len() > 1;
     reads.retain(|other| other.program == read.program);
-    lab.witness.related = related_locations(&reads);
+    lab.draft.related = related_locations(&reads);
 
     let executor = &mut lab.runner.executor;
     let call = executor.last_call()?.clone();
@@ -172,8 +172,8 @@ pub(crate) fn draw_at(lab: &mut Lab<'_>, mover: Mover, place: Place) -> Option<(
     }
 
     let drawn = drawn_word(executor, shift)?;
-    lab.witness.random_word = random_word(executor, &before, &call, mover, drawn.slot);
-    Some((drawn.draw, is_entropy))
+    let word = random_word(executor, &before, &call, mover, drawn.slot);
+    Some((drawn.draw, is_entropy, word))
 }
 
 /// The next block in which a call leaves another word in this slot, or without a slot returns another word.
@@ -354,9 +354,9 @@ fn sweep(lab: &mut Lab<'_>, mover: Mover, token: Option<Address>, records: &[Rc<
     // A test can move only its last call to another block.
     if !is_earlier_draw {
         let divergence = Divergence::Recipient { account: moved.who, token, block: moved.moment };
-        lab.prove(Counterfactual::of("in another block", divergence));
+        lab.record(Counterfactual::of("in another block", divergence));
     }
-    lab.witness.related = related_locations(&reads);
+    lab.draft.related = related_locations(&reads);
     Some(moved)
 }
 

@@ -8,11 +8,10 @@ use crate::{
         Intervention::{self, React},
         Observable, Override, Relation, Run, Scenario,
     },
-    witness::{Counterfactual, Violation},
+    proof::{Assumption, Counterfactual, Violation},
 };
 use alloy_primitives::Address;
 use bellwether_evm::evm::FailureKind;
-use bellwether_source::project::Level;
 use bellwether_world::{
     input::{Callback, CallbackAction, Transaction},
     world::INITIAL_BALANCE,
@@ -68,7 +67,7 @@ pub fn ignores_contract(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<(
 
 fn lower_without_loss(lab: &mut Lab<'_>, run: &Run, pays: bool) {
     if !pays && run.last().before.changes(run.end()).is_empty() {
-        lab.lower(Level::Information, "no loss was shown, since the transaction pays nothing and changes no storage");
+        lab.assume(Assumption::NoLoss);
     }
 }
 
@@ -91,5 +90,5 @@ fn is_unnoticed(
     let experiment = Experiment { scenario, interventions: &[succeeds], observables, relation: Relation::Equal };
     let compared = experiment.against(&mut lab.runner, failing.run)?;
     let unnoticed = Some(compared).filter(|it| it.divergences == [Divergence::FailedCalls(callee)]);
-    Some(unnoticed.map(|it| lab.prove(Counterfactual::new("if it succeeds", it))).is_some())
+    Some(unnoticed.map(|it| lab.record(Counterfactual::new("if it succeeds", it))).is_some())
 }

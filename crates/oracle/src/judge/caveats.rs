@@ -4,7 +4,7 @@
 use crate::{
     attack::{Lab, Sighting, UNIT, account_storage::is_keyed_by, calls::sent_by, senders::bystanders},
     experiment::{Intervention, Override, Record, Run, Scenario},
-    witness::{Cause, Violation},
+    proof::{Cause, Violation},
 };
 use alloy_primitives::Address;
 use bellwether_evm::evm::{CallKind, signatures::SIGNERS};

@@ -5,7 +5,7 @@ use super::caveats::is_division;
 use crate::{
     attack::{Lab, arguments::others, calls::with_word},
     experiment::{Intervention, Override, Scenario},
-    witness::{Cause, ComparedWord, Place, Violation, operands},
+    proof::{Cause, ComparedWord, Place, Violation, operands},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::{

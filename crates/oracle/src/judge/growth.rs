@@ -12,7 +12,7 @@ use crate::{
         Intervention::{Repeat, Replace},
         Law, Run, Scenario,
     },
-    witness::{Checked::Violated, Witness},
+    proof::{Assumption, Checked::Violated, Proof},
 };
 use alloy_primitives::U256;
 
@@ -52,15 +52,13 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgem
         let loss = format!(
             "Each call of `{name}` adds {growth} gas to it. After {calls} more, no transaction can pay for it."
         );
-        let exploit = Witness::new(
+        let exploit = Proof::new(
             scenario.clone(),
             Law::succeeds(),
             "anyone can make this function run out of gas",
             loss,
             "Process the list in batches.",
         );
-        Some(Violated(
-            Witness { law: None, ..exploit }.lowered("that many calls were not run, and the code may limit them"),
-        ))
+        Some(Violated(Proof { law: None, ..exploit }.assuming(Assumption::UntriedGrowth)))
     })
 }

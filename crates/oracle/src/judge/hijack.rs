@@ -8,7 +8,7 @@ use crate::{
         Intervention::{self, Insert, Replace},
         Override, Scenario,
     },
-    witness::Violation,
+    proof::Violation,
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::FailureKind;

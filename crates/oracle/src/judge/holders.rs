@@ -4,7 +4,7 @@ use super::attacker::{StrangerPower, Strangers, needs_grant};
 use crate::{
     attack::{Lab, calls::donation, effects::callee},
     experiment::{Asset, Intervention::Replace, Scenario, Term},
-    witness::Violation,
+    proof::Violation,
 };
 use alloy_primitives::U256;
 use bellwether_world::{

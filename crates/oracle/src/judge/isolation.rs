@@ -4,20 +4,17 @@
 use crate::{
     attack::{Lab, effects::callee},
     experiment::map_accounts,
-    witness::Violation,
+    proof::{Assumption, Violation},
 };
 use alloy_primitives::Address;
 use bellwether_evm::evm::{CallKind, Outcome, Snapshot, Status};
-use bellwether_source::project::{ChainConfig, Level};
+use bellwether_source::project::ChainConfig;
 use bellwether_world::{
     harness::{Action, HarnessKind},
     input::{CallTable, Transaction},
 };
 use revm::context::result::HaltReason;
 use std::{collections::BTreeMap, sync::Arc};
-
-const UNDECIDED: &str =
-    "it fails before forge 1.8 and passes since, and the project pins no version; set `isolate` in foundry.toml";
 
 /// If the project does not set `isolate` and the sequence passes with the other value, adds a hint. If the project does
 /// not pin forge either, the test may pass with the user's forge, so the finding is lowered.
@@ -39,15 +36,11 @@ pub(crate) fn triage(lab: &mut Lab<'_>, violation: &Violation, ended: Option<&St
         return;
     }
     if chain.is_isolation_guessed() {
-        lab.witness.undecided = Some(UNDECIDED);
-        lab.lower(
-            Level::Information,
-            "it fails before forge 1.8, and passes with `isolate = true`, the default since then; set `isolate` in foundry.toml",
-        );
+        lab.assume(Assumption::GuessedIsolation);
     } else {
         let current = if chain.isolate { "on" } else { "off" };
         let hint = format!("It passes with `isolate = {opposite}`; isolation is {current} by default in {source}.");
-        lab.witness.hint = Some(hint);
+        lab.draft.hint = Some(hint);
     }
 }
 

@@ -2,10 +2,10 @@
 
 use crate::{
     attack::Lab,
-    witness::{Checked, Witness},
+    proof::{Checked, Proof},
 };
 
-pub(crate) type Judgement<V = Witness> = Checked<(), V>;
+pub type Judgement<V = Proof> = Checked<(), V>;
 
 /// The result of an experiment that ran and found its law intact.
 pub(crate) const HELD: Option<Judgement> = Some(Checked::Held(()));
@@ -38,19 +38,9 @@ impl<V> Judgement<V> {
         violation.map_or(Self::Held(()), Self::Violated)
     }
 
-    /// The evidence of a violation. Any other result is stored in the lab, as the result of the triage.
-    pub(crate) fn conclude(self, lab: &mut Lab<'_>) -> Option<V> {
-        lab.judgement = match self {
-            Self::Violated(evidence) => return Some(evidence),
-            Self::Held(()) => Checked::Held(()),
-            Self::NotApplicable => Checked::NotApplicable,
-            Self::Skipped(skip) => Checked::Skipped(skip),
-        };
-        None
-    }
-
     /// Asks the next judge unless this is a violation. A violation outranks a skip, and a skip outranks a pass.
-    pub(crate) fn or_try(self, next: impl FnOnce() -> Self) -> Self {
+    #[must_use]
+    pub fn or_try(self, next: impl FnOnce() -> Self) -> Self {
         if self.is_violated() {
             return self;
         }
@@ -77,7 +67,7 @@ mod tests {
             Checked::NotApplicable,
             Checked::Held(()),
             Checked::skipped("", "", ""),
-            Checked::Violated(Witness::default()),
+            Checked::Violated(Proof::default()),
         ];
         for ranks in (0..64_usize).map(|it| [it % 4, it / 4 % 4, it / 16]) {
             let combined = first_violation(ranks, |rank| ranked[rank].clone());

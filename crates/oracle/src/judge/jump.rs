@@ -3,7 +3,7 @@
 use crate::{
     attack::{Lab, arguments::others},
     experiment::{Intervention, Scenario},
-    witness::Violation,
+    proof::Violation,
 };
 use bellwether_evm::evm::FailureKind;
 use bellwether_world::{input::Transaction, world::is_deployer};

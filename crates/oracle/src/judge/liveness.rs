@@ -17,7 +17,7 @@ use crate::{
         Intervention::{self, Drop, Insert, React, Replace},
         Law, Override, Run, Scenario, Select, magnitude,
     },
-    witness::{Checked::Violated, Witness},
+    proof::{Checked::Violated, Proof},
 };
 use alloy_primitives::U256;
 use bellwether_evm::{
@@ -59,7 +59,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
         );
         Interference::as_planned(lab, &lab.vary(scenario, &anyone), is_harmed).then(|| {
             Violated(
-                Witness::new(scenario.clone(), law, title, loss, "Restrict this function.").blaming(found.positions[0]),
+                Proof::new(scenario.clone(), law, title, loss, "Restrict this function.").blaming(found.positions[0]),
             )
         })
     })
@@ -174,7 +174,7 @@ pub(crate) fn broken_total(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) ->
         let remedy = "Keep each total equal to the sum of its parts.";
         is_final.then(|| {
             Violated(
-                Witness::new(scenario.clone(), Law::succeeds(), "one user can lock the funds of another", loss, remedy)
+                Proof::new(scenario.clone(), Law::succeeds(), "one user can lock the funds of another", loss, remedy)
                     .blaming(fault),
             )
         })
@@ -201,7 +201,7 @@ fn donation(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Jud
             return None;
         }
         (!found.run.succeeded() && is_final(lab, scenario, &found.run, &found.honest))
-            .then(|| Violated(Witness::new(scenario.clone(), Law::succeeds(), DONATION, loss, NO_EXACT_BALANCE)))
+            .then(|| Violated(Proof::new(scenario.clone(), Law::succeeds(), DONATION, loss, NO_EXACT_BALANCE)))
             .or(HELD)
     })
 }
@@ -226,7 +226,7 @@ pub(crate) fn forced_ether(lab: &mut Lab<'_>, scenario: &Scenario, honest: &Run)
             lab.name(call.sender)
         );
         (is_refused && is_final(lab, &attack, &run, honest)).then(|| {
-            Violated(Witness::new(
+            Violated(Proof::new(
                 scenario.clone(),
                 Law::succeeds().given(Change::Gift(contract)),
                 DONATION,
@@ -281,7 +281,7 @@ pub(crate) fn refusal(lab: &mut Lab<'_>, attack: &Scenario) -> Judgement {
         );
         let remedy = "Let each recipient withdraw in a call of its own.";
         is_open.then(|| {
-            Violated(Witness::new(
+            Violated(Proof::new(
                 attack.clone(),
                 Law::succeeds(),
                 "a recipient that reverts blocks this function",

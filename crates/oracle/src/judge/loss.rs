@@ -14,9 +14,9 @@ use crate::{
         numbers,
     },
     experiment::{Asset, Intervention::Replace, Law, Query, Record, Run, Scenario, Term, Transfer},
-    witness::{
+    proof::{
         Checked::{NotApplicable, Violated},
-        Witness,
+        Proof,
     },
 };
 use alloy_primitives::{Address, U256};
@@ -255,7 +255,7 @@ fn stolen_deposit(lab: &mut Lab<'_>, run: &Run, deposit: &Deposit<'_>) -> Option
         deposit.asset.text(lab.harness, withdrawable_after)
     );
     let remedy = "Check that the caller owns the deposit, or has its owner's approval.";
-    Some(Violated(Witness::new(attack, law, "anyone can take another account's deposit", loss, remedy)))
+    Some(Violated(Proof::new(attack, law, "anyone can take another account's deposit", loss, remedy)))
 }
 
 /// The last call takes tokens from an account that the attacker chooses, by its address or by the id of its token.
@@ -288,7 +288,7 @@ fn stolen_tokens(lab: &mut Lab<'_>, run: &Run) -> Option<Judgement> {
         lab.name(call.sender)
     );
     let remedy = "Take tokens only from `msg.sender`, or check its allowance.";
-    Some(Violated(Witness::new(attack, law, "anyone can spend another account's tokens", loss, remedy)))
+    Some(Violated(Proof::new(attack, law, "anyone can spend another account's tokens", loss, remedy)))
 }
 
 /// Whether a transfer takes tokens from an actor or a test's account that the call's sender has chosen.
@@ -417,7 +417,7 @@ fn forced_fee(lab: &mut Lab<'_>, scenario: Scenario, victim: Address) -> Option<
         lab.name(attacker)
     );
     let remedy = "Check the loan's initiator in the borrower's callback.";
-    Some(Violated(Witness::new(attack, law, "anyone can make a borrower pay for a loan", loss, remedy)))
+    Some(Violated(Proof::new(attack, law, "anyone can make a borrower pay for a loan", loss, remedy)))
 }
 
 /// The victim's payment in the last call of a scenario, if it receives nothing and the attacker pays nothing.
@@ -468,7 +468,7 @@ pub(crate) fn forced_approval(lab: &mut Lab<'_>, scenario: &Scenario, last: &Run
         let token_name = Asset::Erc20(token).name(lab.harness);
         let loss = format!("{} can then take the contract's {token_name}.", lab.name(spender));
         let remedy = "Do not call an address and data that the caller chooses.";
-        Some(Violated(Witness::new(attack, law, "anyone can make the contract approve them", loss, remedy)))
+        Some(Violated(Proof::new(attack, law, "anyone can make the contract approve them", loss, remedy)))
     })
 }
 

@@ -1,6 +1,6 @@
 //! Finds the variable to blame for a result that an upgrade has changed. Losses with the same variable are one finding.
 
-use crate::{experiment::values_at, witness::CallResult};
+use crate::{experiment::values_at, proof::CallResult};
 use alloy_primitives::U256;
 use bellwether_evm::{
     code::{Layout, StorageField, StorageType},

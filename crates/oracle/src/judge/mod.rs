@@ -34,7 +34,8 @@ pub(crate) mod stranded;
 mod subject_access;
 pub(crate) mod unguarded;
 
-pub(crate) use judgement::{Judgement, first_violation, judged};
+pub use judgement::Judgement;
+pub(crate) use judgement::{first_violation, judged};
 pub(crate) use search::{Judge, first_exploit, if_succeeds};
 pub(crate) mod reinitializer;
 pub(crate) mod unset;

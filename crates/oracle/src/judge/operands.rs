@@ -7,7 +7,7 @@ use crate::{
         effects::{is_user, received},
     },
     experiment::{Intervention::Replace, Record, Run},
-    witness::{Assumption, Violation},
+    proof::{Assumption, Violation},
 };
 use alloy_primitives::U256;
 use bellwether_evm::evm::{

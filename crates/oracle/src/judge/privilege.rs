@@ -18,11 +18,10 @@ use crate::{
         Intervention::{Delay, Drop, Impersonate, Replace},
         Law, Query, Record, Run, Scenario, Select, Term, magnitude,
     },
-    witness::{Checked::Violated, Witness},
+    proof::{Assumption, Checked::Violated, Proof},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Branch, CallKind, Edge, Snapshot};
-use bellwether_source::project::Level;
 use bellwether_world::{
     input::{
         CallTable, Callback, CallbackAction, EnvStep, FunctionKind, InstanceId, Origin, Transaction,
@@ -112,7 +111,7 @@ fn takes_standard_role(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Opt
     if upgrades_proxy(lab, run) {
         let Some(attack) = unaided_attack(lab, scenario, Goal::Upgrade) else { return HELD };
         let loss = "The attacker then controls the proxy's code, and all that it holds.".to_owned();
-        let exploit = Witness::new(attack, Law::reverts(), "anyone can upgrade the contract", loss, REMEDY);
+        let exploit = Proof::new(attack, Law::reverts(), "anyone can upgrade the contract", loss, REMEDY);
         return Some(judged(lab, |lab| triage(lab, exploit, Goal::Upgrade)));
     }
 
@@ -124,7 +123,7 @@ fn takes_standard_role(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Opt
     let Some(attack) = unaided_attack(lab, scenario, Goal::ChangeOwner) else { return HELD };
     let law = stays_the_same(&owner_getter(lab));
     let loss = "`owner()` changes, although the owner made no call.".to_owned();
-    let exploit = Witness::new(attack, law, "anyone can change the owner", loss, REMEDY);
+    let exploit = Proof::new(attack, law, "anyone can change the owner", loss, REMEDY);
     Some(judged(lab, |lab| triage(lab, exploit, Goal::ChangeOwner)))
 }
 
@@ -210,7 +209,7 @@ fn passes_role_check(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Optio
         lab.name(check.holder),
         lab.name(call.sender)
     );
-    let mut exploit = Witness::new(attack, Law::reverts(), "anyone can take a privileged role", loss, REMEDY);
+    let mut exploit = Proof::new(attack, Law::reverts(), "anyone can take a privileged role", loss, REMEDY);
     // A guard that returns without reverting gives a test nothing to observe.
     if is_denied_silently {
         exploit.law = None;
@@ -218,10 +217,10 @@ fn passes_role_check(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Optio
 
     let mut judgement = judged(lab, |lab| triage(lab, exploit, goal));
     let displaces_holder = check.is_exclusive() && is_assigned;
-    if let Violated(witness) = &mut judgement
+    if let Violated(proof) = &mut judgement
         && !displaces_holder
     {
-        witness.level = Level::Warning;
+        proof.assume(Assumption::SharedRole);
     }
     Some(judgement)
 }
@@ -319,7 +318,7 @@ pub(crate) fn origin_check(lab: &mut Lab<'_>, last: &Run) -> Judgement {
         let law = Law::never(Effect::Callback(phisher));
         let attack = lab.vary(&scenario, &[Replace(scenario.last(), vec![relayed])]);
         let title = "`tx.origin` is used for authorisation";
-        Some(Violated(Witness::new(attack, law, title, loss, "Check `msg.sender`.")))
+        Some(Violated(Proof::new(attack, law, title, loss, "Check `msg.sender`.")))
     })
 }
 
@@ -422,8 +421,8 @@ pub(super) fn asks_mock_authority(lab: &mut Lab<'_>, record: &Record) -> bool {
 }
 
 /// Blames the call that first writes the attacker's address, and sets the level by the attack's preconditions.
-fn triage(lab: &mut Lab<'_>, exploit: Witness, goal: Goal) -> Option<Judgement> {
-    let attack = lab.scenario_of(exploit.sequence.clone()?)?;
+fn triage(lab: &mut Lab<'_>, exploit: Proof, goal: Goal) -> Option<Judgement> {
+    let attack = lab.scenario_of(exploit.attack.clone()?)?;
     let run = lab.runner.run(&attack)?;
     let attacker = run.last().transaction.sender;
     if buys_role(lab, &run, attacker) {
@@ -441,11 +440,13 @@ fn triage(lab: &mut Lab<'_>, exploit: Witness, goal: Goal) -> Option<Judgement> 
 
     let fault = run.records.iter().position(|record| stores_address(record, attacker)).unwrap_or(0);
     let is_free = attack.calls.iter().all(|call| call.value.is_zero());
-    Some(Violated(Witness {
-        initializer: works_once.then_some(attack.calls[0].call),
-        level: if is_free && !works_once { Level::Error } else { Level::Warning },
-        ..exploit.blaming(fault).starting(0)
-    }))
+    let mut proof = exploit.blaming(fault).starting(0);
+    proof.initializer = works_once.then_some(attack.calls[0].call);
+    if is_free && !works_once {
+        // Nobody intends a role to be free for the taking.
+        proof.assumptions.retain(|assumption| *assumption != Assumption::UnintendedEffect);
+    }
+    Some(Violated(proof))
 }
 
 /// Whether the attacker pays tokens, or more than one wei for each call. The role is then meant to be for sale.

@@ -11,7 +11,7 @@ use crate::{
         effects::is_user,
     },
     experiment::{Intervention::Insert, Law, Query, Record, Run, Scenario, Term, Transfer},
-    witness::{Checked::Violated, Witness},
+    proof::{Checked::Violated, Proof},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
@@ -45,7 +45,7 @@ pub(crate) fn bypassed_lock(lab: &mut Lab<'_>, last: &Run) -> Judgement {
             lab.name(moved.from)
         );
         let remedy = "Put the restriction in the function that both share.";
-        Some(Violated(Witness::new(
+        Some(Violated(Proof::new(
             lab.scenario()?,
             Law::reverts(),
             "`transferFrom` bypasses a restriction of `transfer`",
@@ -97,7 +97,7 @@ pub(crate) fn idle_pause(lab: &mut Lab<'_>, last: &Run) -> Judgement {
             return None;
         }
         let loss = "Every function still succeeds while `paused()` is true, so a pause protects no holder.".to_owned();
-        Some(Violated(Witness::new(
+        Some(Violated(Proof::new(
             scenario,
             Law::reverts(),
             "pausing the token has no effect",

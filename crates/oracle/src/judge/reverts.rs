@@ -6,7 +6,7 @@ use crate::{
         Lab,
         arguments::{others, others_together},
     },
-    witness::Violation,
+    proof::Violation,
 };
 use alloy_primitives::{Address, Bytes, U256};
 use bellwether_evm::{

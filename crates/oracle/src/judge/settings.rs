@@ -13,7 +13,7 @@ use crate::{
         effects::{is_plain, is_user, received},
     },
     experiment::{Law, Record, Scenario, Term},
-    witness::{Checked::Violated, Witness},
+    proof::{Checked::Violated, Proof},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_world::input::{EnvStep, Transaction};
@@ -69,7 +69,6 @@ pub(crate) fn abuse(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
         let Some((law, title, loss)) = harm(lab, &found) else { return HELD };
         let is_proved = found.attack().all(|it| !open_settings(lab, it).is_empty())
             && Interference::as_planned(lab, scenario, |lab, it| harm(lab, it).is_some());
-        is_proved
-            .then(|| Violated(Witness::new(scenario.clone(), law, title, loss, REMEDY).blaming(found.positions[0])))
+        is_proved.then(|| Violated(Proof::new(scenario.clone(), law, title, loss, REMEDY).blaming(found.positions[0])))
     })
 }

@@ -15,7 +15,7 @@ use crate::{
         signatures::{forgeries, invalid},
     },
     experiment::{Intervention::Replace, Law, Ledger, Record, Run, Scenario, magnitude},
-    witness::{Checked::Violated, Witness},
+    proof::{Assumption, Checked::Violated, Proof},
 };
 use alloy_primitives::{Address, B256, U256};
 use bellwether_evm::evm::{
@@ -181,9 +181,9 @@ pub(crate) fn twice(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
             Some(payout) => format!("With the same signature, {payout} again."),
             None => "The second call changes the state again.".to_owned(),
         };
-        let mut exploit = Witness::new(scenario.clone(), Law::reverts(), title, loss, remedy).starting(first_use);
+        let mut exploit = Proof::new(scenario.clone(), Law::reverts(), title, loss, remedy).starting(first_use);
         if payout.is_none() {
-            exploit = exploit.lowered("the second call gives no asset away");
+            exploit = exploit.assuming(Assumption::HarmlessReplay);
         }
         Some(Violated(exploit))
     })
@@ -213,7 +213,7 @@ pub(crate) fn uncovered(lab: &mut Lab<'_>, scenario: &Scenario, first: &SignedRu
         let title = "an argument is not signed";
         let loss = format!("Here {payout}, and the same signature is valid for another `{name}`.");
         let remedy = "Include it in the digest.";
-        Some(Violated(Witness::new(scenario.clone(), Law::reverts(), title, loss, remedy)))
+        Some(Violated(Proof::new(scenario.clone(), Law::reverts(), title, loss, remedy)))
     })
 }
 
@@ -316,8 +316,8 @@ pub(crate) fn unbound(lab: &mut Lab<'_>, scenario: &Scenario, signed: &SignedRun
         let title = "a signature is valid on other instances";
         let loss = format!("On each instance that trusts this signer, {payout}.");
         let remedy = "Include `address(this)` and `block.chainid` in the digest.";
-        let exploit = Witness::new(scenario.clone(), Law::reverts(), title, loss, remedy);
-        Some(Violated(exploit.lowered("it needs a second deployment")))
+        let exploit = Proof::new(scenario.clone(), Law::reverts(), title, loss, remedy);
+        Some(Violated(exploit.assuming(Assumption::SecondDeployment)))
     })
 }
 
@@ -376,7 +376,7 @@ pub(crate) fn zero_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
         let title = "an invalid signature is accepted";
         let loss = "`ecrecover` returns zero for it, so anyone can act as the zero address and take what that holds.";
         let remedy = "Reject a recovered address of zero.";
-        Some(Violated(Witness::new(attack, Law::reverts(), title, loss.to_owned(), remedy)))
+        Some(Violated(Proof::new(attack, Law::reverts(), title, loss.to_owned(), remedy)))
     })
 }
 
@@ -436,7 +436,7 @@ pub(crate) fn any_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
         let title = "any signature is accepted";
         let loss = "A made-up signature has the same effect as a real one, whoever sends it.".to_owned();
         let remedy = "Check the recovered address.";
-        Some(Violated(Witness::new(attack, Law::reverts(), title, loss, remedy)))
+        Some(Violated(Proof::new(attack, Law::reverts(), title, loss, remedy)))
     })
 }
 

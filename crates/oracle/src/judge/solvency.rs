@@ -7,7 +7,7 @@ use crate::{
         effects::{dust, is_plain, payer, received, spent},
     },
     experiment::{Asset, Intervention, Law, Override, Run, Scenario, Select, Term},
-    witness::{Checked::Violated, Witness},
+    proof::{Checked::Violated, Proof},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_world::input::EnvStep;
@@ -54,7 +54,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
             lab.name(victim)
         );
         let remedy = "The contract credits more than it receives.";
-        let exploit = Witness::new(scenario.clone(), Law::succeeds(), "not all users can withdraw", loss, remedy);
+        let exploit = Proof::new(scenario.clone(), Law::succeeds(), "not all users can withdraw", loss, remedy);
         Some(Violated(exploit.starting(first_payout)))
     })
 }

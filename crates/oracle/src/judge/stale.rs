@@ -8,7 +8,7 @@ use crate::{
         reentry::{callbacks, called},
     },
     experiment::{Divergence, Experiment, Intervention, Observable, Relation, Run, Scenario},
-    witness::{Counterfactual, OutOfOrder, Violation},
+    proof::{Counterfactual, OutOfOrder, Violation},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{CallEvent, CallTree, Snapshot};
@@ -97,7 +97,7 @@ fn inconsistent_write(lab: &mut Lab<'_>, attack: &Scenario, run: &Run) -> Option
     if flatten::expects_callback(lab, attack) || !callback_works_alone(lab, attack, &last.transaction) {
         return None;
     }
-    lab.prove(Counterfactual::new("without reentrancy", proof));
+    lab.record(Counterfactual::new("without reentrancy", proof));
     Some(OutOfOrder::Left { account, slot, left, in_turn, preimages: run.preimages.clone() })
 }
 

@@ -11,7 +11,7 @@ use crate::{
         Intervention::{self, Repeat},
         Law, Override, Query, Run, Scenario, Term, magnitude,
     },
-    witness::{Checked::Violated, Witness},
+    proof::{Checked::Violated, Proof},
 };
 use alloy_primitives::Address;
 use bellwether_analysis::lookahead::Lookahead;
@@ -83,7 +83,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgem
         let law = Law::at_most(after, Term::Sum(vec![before, Term::Number(dust(paid))]));
         let [kept, paid] = [kept, paid].map(|it| asset.text(lab.harness, it));
         let loss = format!("Of {paid}, {kept} stay in the contract, and no function can send them.");
-        Some(Violated(Witness::new(
+        Some(Violated(Proof::new(
             scenario.clone(),
             law,
             "a part of each payment is locked",

@@ -25,7 +25,7 @@ use crate::{
         numbers,
     },
     experiment::{Law, Row, Run, Scenario, Term},
-    witness::{Checked::Violated, Witness},
+    proof::{Checked::Violated, Proof},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::CallKind;
@@ -54,7 +54,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgem
             WriteKind::Mint(_) => Law::reverts(),
             _ => Law::equal(Term::stored(write.variable.0, write.variable.1), Term::Number(write.old_value())),
         };
-        is_real.then(|| Violated(Witness::new(write.scenario.clone(), law, title, loss, REMEDY)))
+        is_real.then(|| Violated(Proof::new(write.scenario.clone(), law, title, loss, REMEDY)))
     })
 }
 

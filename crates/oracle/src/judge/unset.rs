@@ -1,7 +1,7 @@
 //! Judges whether a call depends on a variable that was never set in a proxy's storage. The call runs twice, as it is
 //! and with the variable set, and the results, the storage and the ether balances are compared.
 
-use crate::witness::{CallResult, UnsetEffect};
+use crate::proof::{CallResult, UnsetEffect};
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Executor, Snapshot};
 use bellwether_world::{

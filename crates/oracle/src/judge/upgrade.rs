@@ -12,7 +12,7 @@
 //! since the same arguments can mean another thing in the new version, such as another token.
 
 use super::lost_variable::LostVariable;
-use crate::witness::CallResult;
+use crate::proof::CallResult;
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Executor, Snapshot};
 use bellwether_world::{

@@ -7,7 +7,6 @@ use super::{
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
     attack::{
@@ -18,7 +17,7 @@ use crate::{
     },
     experiment::Record,
     judge::{Judgement, first_exploit, first_violation, if_succeeds, loss, privilege, settings, unguarded},
-    witness::{Cause, Checked::NotApplicable, Violation},
+    proof::{Cause, Checked::NotApplicable, Violation},
 };
 use bellwether_evm::evm::Status;
 
@@ -54,7 +53,7 @@ impl Oracle for AccessControl {
         }
     }
 
-    fn weigh(&self, _: &Violation, lab: &mut Lab<'_>) -> Option<Weight> {
+    fn prove(&self, _: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
         lab.focus()?;
         let scenario = lab.scenario()?;
         let run = lab.success(&scenario, &[])?;
@@ -79,7 +78,7 @@ impl Oracle for AccessControl {
         let judgement = judgement.or_try_if(lab.may_search, || {
             first_exploit(lab, |lab| against_setup_deposits(lab, &run.last().transaction), if_succeeds(loss::judge))
         });
-        lab.unfocus(judgement).weight(lab)
+        Some(lab.unfocus(judgement))
     }
 }
 

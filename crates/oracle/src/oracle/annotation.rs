@@ -2,24 +2,21 @@
 
 use super::{
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     traits::{Traits, UserCheck},
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
-    attack::flatten,
-    witness::{BrokenAnnotation, Cause, Evidence, Grounds, Place, PlaceKind, Replay, Violation},
+    attack::{Lab, flatten},
+    judge::Judgement,
+    proof::{Assumption, BrokenAnnotation, Cause, Checked::Violated, Grounds, Place, PlaceKind, Proof, Violation},
 };
 use bellwether_evm::{
     code::Programs,
     evm::{Check, CheckResult, SlotWrite},
 };
-use bellwether_source::{
-    compile::{Build, NodeKind, SourceRange, Span},
-    project::Level,
-};
+use bellwether_source::compile::{Build, NodeKind, SourceRange, Span};
 use bellwether_world::harness::Harness;
 
 const META: OracleMeta = oracle_meta!("annotation", "An annotation does not hold");
@@ -55,30 +52,30 @@ impl Oracle for AnnotationHolds {
         }
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        trial.replay_last_step()?;
-        let harness = trial.harness;
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
+        lab.replay_last_step()?;
+        let harness = lab.harness;
         let is_it = |check: &&Check| failure(&harness.programs, check) == Some((violation.place, violation.cause));
-        let check = trial.runner.executor.checks().iter().find(is_it)?.clone();
+        let check = lab.runner.executor.checks().iter().find(is_it)?.clone();
         let (clause, operands, write, reads, is_wide) = match &check.result {
             CheckResult::Broken { clause, operands, write, reads, is_wide } => {
-                let reads = trial.runner.executor.observation().reads.get(reads.clone()).unwrap_or_default();
+                let reads = lab.runner.executor.observation().reads.get(reads.clone()).unwrap_or_default();
                 (usize::from(*clause), operands, *write, reads.to_vec(), *is_wide)
             }
             CheckResult::Error(error) => {
                 let (what, remedy) = error.describe();
-                trial.witness.hint = Some(format!("Here {what}: {remedy}."));
-                return Some(Weight::at_most(Level::Information, Grounds::Always("These calls are not checked.")));
+                lab.draft.hint = Some(format!("Here {what}: {remedy}."));
+                let proof = lab.conclude(Grounds::Always("These calls are not checked."));
+                return Some(Violated(proof.assuming(Assumption::Unevaluated)));
             }
             _ => return None,
         };
         let known = harness.programs.annotations().all.get(&check.id)?.operands.as_ref().ok()?;
         let operands = operands.iter().filter_map(|(at, word)| Some((known.get(usize::from(*at))?.clone(), *word)));
-        trial
-            .witness
+        lab.draft
             .related
             .extend(write.and_then(|write| range_of(harness, write)).map(|it| (it, "the last write to what it reads")));
-        trial.witness.annotation = Some(BrokenAnnotation {
+        let annotation = BrokenAnnotation {
             id: check.id,
             account: check.account,
             contract: harness.programs.get(check.program?).contract,
@@ -88,13 +85,9 @@ impl Oracle for AnnotationHolds {
             reads,
             is_wide,
             has_reverted: check.is_of_revert,
-        });
-        let weight = Weight::always("These calls make the annotation false.");
-        Some(weight.needing_callback(flatten::needs_callback(trial, violation)))
-    }
-
-    fn evidence(&self, _: &Violation, _: &Replay<'_>) -> Result<Evidence, &'static str> {
-        Err("the annotation could not be evaluated")
+        };
+        let needs_callback = flatten::needs_callback(lab, violation);
+        Some(Violated(Proof { needs_callback, ..lab.conclude(Grounds::Annotation(Box::new(annotation))) }))
     }
 }
 

@@ -4,27 +4,25 @@
 use super::{
     call_sites,
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
+    attack::Lab,
     judge::{
+        Judgement,
         attacker::{self, StrangerPower, Strangers},
         jump,
     },
-    witness::{Evidence, Grounds, Replay, Violation},
+    proof::{Assumption, Checked::Violated, Grounds, Violation},
 };
 use bellwether_evm::{
     code::Programs,
     evm::{FailureKind, Instruments},
 };
-use bellwether_source::{
-    compile::{Build, SourceId},
-    project::Level,
-};
+use bellwether_source::compile::{Build, SourceId};
 use bellwether_world::world::is_deployer;
 
 const META: OracleMeta = oracle_meta!("arbitrary-jump", "Arbitrary jump");
@@ -69,23 +67,20 @@ impl Oracle for ArbitraryJump {
         call_sites::report_unprivileged(execution, violations, is_sought, "call can go on anywhere in the code");
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let Strangers { power, attack } = attacker::unprivileged_operation(trial, violation);
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
+        let Strangers { power, attack } = attacker::unprivileged_operation(lab, violation);
         if power == StrangerPower::None {
             return None;
         }
-        if jump::follows_caller(trial, violation) && !jump::follows_deployer(trial, &attack, violation) {
+        if jump::follows_caller(lab, violation) && !jump::follows_deployer(lab, &attack, violation) {
             let because = "Any unprivileged account can make the call, and its input controls the jump destination.";
-            return Some(Weight::always(because));
+            return Some(Violated(lab.conclude(Grounds::Always(because))));
         }
         // A privileged account may have overwritten the pointer.
         let is_by_users = attack.iter().all(|transaction| !is_deployer(transaction.sender));
         let because = "Any unprivileged account can make the contract jump through an overwritten function \
                        pointer.";
-        is_by_users.then(|| Weight::at_most(Level::Warning, Grounds::Always(because)).shown_by(attack))
-    }
-
-    fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        replay.operation(|kind| matches!(kind, FailureKind::WildJump { .. }))
+        let proof = lab.conclude(Grounds::Always(because)).assuming(Assumption::UnchosenJump);
+        is_by_users.then(|| Violated(proof.shown_by(attack)))
     }
 }

@@ -4,17 +4,22 @@
 
 use super::{
     execution::Execution,
-    interface::{Needs, Oracle, Trial, WriteGoal},
+    interface::{Needs, Oracle, WriteGoal},
     meta::{OracleMeta, oracle_meta},
     place::Sought,
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
-    judge::attacker::{self, StrangerPower},
-    witness::{
-        Cause, Evidence, Replay, Violation,
+    attack::Lab,
+    judge::{
+        Judgement,
+        attacker::{self, StrangerPower},
+    },
+    proof::{
+        Cause,
+        Checked::Violated,
+        Grounds, Violation,
         sentinel::{distance_from_sentinel, sentinel_near},
     },
 };
@@ -87,14 +92,10 @@ impl Oracle for ArbitraryWrite {
         }));
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
         let because = "The caller's input controls the slot, and here it writes one that no code uses. Any unprivileged account can do this.";
         // A write that only the owner can make is intended.
-        (attacker::unprivileged_operation(trial, violation).power != StrangerPower::None)
-            .then(|| Weight::always(because))
-    }
-
-    fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        replay.operation(|kind| kind == FailureKind::Write(META.id))
+        (attacker::unprivileged_operation(lab, violation).power != StrangerPower::None)
+            .then(|| Violated(lab.conclude(Grounds::Always(because))))
     }
 }

@@ -5,20 +5,19 @@ use super::{
     assertion_mode, check,
     execution::Execution,
     intent,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     property::{called_property, fails, is_assertion},
     traits::{Traits, UserCheck},
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
-    attack::flatten,
-    judge::{checks, isolation},
-    witness::{Cause, Evidence, Expected, Grounds, Replay, Violation},
+    attack::{Lab, flatten},
+    judge::{Judgement, checks, isolation},
+    proof::{Assumption, Cause, Checked::Violated, Grounds, Proof, Violation},
 };
 use bellwether_evm::evm::{FailureKind, Status};
-use bellwether_source::{compile::NodeKind, project::Level};
+use bellwether_source::compile::NodeKind;
 use bellwether_world::harness::{Harness, HarnessKind};
 
 const META: OracleMeta = oracle_meta!("assertion", "Assertion fails");
@@ -67,41 +66,34 @@ impl Oracle for Assertion {
         });
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        isolation::triage(trial, violation, None);
-        let is_strict = trial.harness.is_in_assertion_mode();
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
+        isolation::triage(lab, violation, None);
+        let is_strict = lab.harness.is_in_assertion_mode();
         if violation.cause == Cause::Guard && !is_strict {
             // A guard validates its input, as the compiler's own checks do since 0.8.
-            let weight = check::weigh(violation, trial);
-            return Some(Weight { most: weight.most.max(Level::Warning), ..weight });
+            return Some(Violated(check::prove(violation, lab).assuming(Assumption::LibraryGuard)));
         }
         if violation.cause == Cause::Invalid(Some(NodeKind::Assert))
-            && !intent::is_harness(trial.harness())
-            && let Some(other) = checks::guarded_call(trial, violation)
+            && !intent::is_harness(lab.harness())
+            && let Some(other) = checks::guarded_call(lab, violation)
         {
-            trial.lower(Level::Information, "before Solidity 0.8, `assert` often stands for `require`");
-            return Some(Weight::at_most(Level::Error, Grounds::OtherArguments(other)));
+            return Some(Violated(lab.conclude(Grounds::OtherArguments(other)).assuming(Assumption::AssertAsRequire)));
         }
-        if !is_strict && checks::rejects_inferred_dependency(trial, violation) {
-            trial.lower(Level::Information, "it checks a dependency that Bellwether has guessed");
+        if !is_strict && checks::rejects_inferred_dependency(lab, violation) {
+            lab.assume(Assumption::GuessedDependency);
         }
-        let Some(sides) = checks::sides(trial, violation) else {
-            let because = "These calls make the assertion fail.";
-            return Some(Weight::always(because).needing_callback(flatten::needs_callback(trial, violation)));
+        let grounds = match checks::sides(lab, violation) {
+            None => Grounds::Always("These calls make the assertion fail."),
+            Some(sides) => match checks::accepted_sender(lab, violation).filter(|_| !is_strict) {
+                Some(accepted) => {
+                    lab.assume(Assumption::AssertAsAccessControl);
+                    Grounds::RefusesSender { sides, accepted }
+                }
+                None => Grounds::Compared(sides[0], sides[1]),
+            },
         };
-        let weight = match checks::accepted_sender(trial, violation).filter(|_| !is_strict) {
-            Some(accepted) => Weight::at_most(Level::Information, Grounds::RefusesSender { sides, accepted }),
-            None => Weight::at_most(Level::Error, Grounds::Compared(sides[0], sides[1])),
-        };
-        Some(weight.needing_callback(flatten::needs_callback(trial, violation)))
-    }
-
-    fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        if replay.harness.kind() == HarnessKind::Test && !check::is_panic(&replay.outcome, 0x01) {
-            // The test fails with another error, such as that of `expectRevert`.
-            return Ok(Evidence::Broken(Expected::Success));
-        }
-        check::evidence(violation.cause, replay)
+        let needs_callback = flatten::needs_callback(lab, violation);
+        Some(Violated(Proof { needs_callback, ..lab.conclude(grounds) }))
     }
 }
 

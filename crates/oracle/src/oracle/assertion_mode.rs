@@ -6,7 +6,7 @@ use super::{
     property::{called, name_of},
     violations::Violations,
 };
-use crate::witness::{Cause, Place, PlaceKind};
+use crate::proof::{Cause, Place, PlaceKind};
 use bellwether_evm::{
     code::BlockId,
     evm::{Failure, Status},

@@ -5,13 +5,16 @@
 use super::{
     block_payment::BlockPayment,
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
-use crate::witness::{Evidence, Mover, Replay, Violation};
+use crate::{
+    attack::Lab,
+    judge::Judgement,
+    proof::{Mover, Violation},
+};
 use bellwether_world::input::CallTable;
 
 const META: OracleMeta = oracle_meta!("block-number", "Block dependence");
@@ -50,11 +53,7 @@ impl Oracle for BlockNumber {
         VALUES.report_violations(execution, violations);
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        VALUES.weigh(violation, trial)
-    }
-
-    fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        VALUES.evidence(violation, replay)
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
+        VALUES.prove(violation, lab)
     }
 }

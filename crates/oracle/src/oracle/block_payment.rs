@@ -1,19 +1,15 @@
 //! Shared logic of the `timestamp` and `block-number` oracles: payouts and random numbers that depend on a block value.
 
-use super::{
-    call_sites,
-    execution::Execution,
-    interface::{Needs, Trial},
-    violations::Violations,
-    weight::Weight,
-};
+use super::{call_sites, execution::Execution, interface::Needs, violations::Violations};
 use crate::{
-    experiment::{Intervention, Override, Run},
-    judge::block::{self, Draw},
-    witness::{Cause, Evidence, Getter, Grounds, Mover, Replay, Violation},
+    attack::Lab,
+    judge::{
+        Judgement,
+        block::{self, Draw},
+    },
+    proof::{Assumption, Cause, Checked::Violated, Grounds, Mover, Proof, Violation},
 };
 use bellwether_evm::evm::{FailureKind, Instruments, Status};
-use bellwether_source::project::Level;
 
 const DRAWN: Cause = Cause::Other("block value is a predictable source of randomness");
 
@@ -44,47 +40,24 @@ impl BlockPayment {
         }
     }
 
-    pub(super) fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
+    pub(super) fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
+        lab.assume(Assumption::ChosenBlock);
         if violation.cause == DRAWN {
-            return self.triage_draw(violation, trial);
+            return self.prove_draw(violation, lab).map(Violated);
         }
-        let (moved, attack) = block::payout(trial, self.mover, violation).conclude(trial)?;
-        Some(Weight::at_most(Level::Warning, Grounds::Moved { mover: self.mover, moved }).shown_by(attack))
+        Some(block::payout(lab, self.mover, violation).map_violation(|(moved, attack)| {
+            lab.conclude(Grounds::Moved { mover: self.mover, moved }).shown_by(attack)
+        }))
     }
 
-    fn triage_draw(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let (draw, is_entropy) = block::draw_at(trial, self.mover, violation.place)?;
-        match draw {
-            Draw::StoresNumber if is_entropy => {}
-            Draw::StoresNumber => trial.lower(Level::Information, "the block number may only count turns"),
-            Draw::StoresWord => trial.lower(Level::Information, "the stored hash may only be an id"),
-            Draw::ReturnsNumber => trial.lower(Level::Information, "the number is only returned"),
-        }
-        let because = "Over the next blocks, the result of the same call rises and falls. Anyone can predict it, so it must \
-                       not serve as a secret or a random number.";
-        Some(Weight::at_most(Level::Warning, Grounds::Always(because)))
-    }
-
-    pub(super) fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        if violation.cause == DRAWN {
-            return Err("no payout depends on the random number");
-        }
-        let token = (violation.cause == Cause::Other(self.pays_tokens))
-            .then(|| replay.moved_tokens())
-            .transpose()?
-            .map(|it| it.0);
-        let (table, (mut runner, scenario)) = (&replay.harness.calls, replay.experiment()?);
-        let mut paid_at = |moment| {
-            let run = runner
-                .run(&scenario.with(table, &[Intervention::Override(0, Override::Block(moment))]))
-                .filter(Run::succeeded)?;
-            Some(block::recipients(&mut runner, run.last(), token.map(|token| table.instance(token).address)))
+    fn prove_draw(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Proof> {
+        let (draw, is_entropy, word) = block::draw_at(lab, self.mover, violation.place)?;
+        let assumption = match draw {
+            Draw::StoresNumber if is_entropy => None,
+            Draw::StoresNumber => Some(Assumption::TurnCounter),
+            Draw::StoresWord => Some(Assumption::HashAsId),
+            Draw::ReturnsNumber => Some(Assumption::ReturnedNumber),
         };
-        let paid = paid_at(replay.call.moment).ok_or("nobody is paid any more")?;
-        let evidence = self.mover.others(replay.call.moment, replay.before.moment()).find_map(|(_, moment)| {
-            let who = *paid.difference(&paid_at(moment)?).next()?;
-            Some(Evidence::Moved { moment, who, tokens: token.map(|token| Getter::balance(token, who)) })
-        });
-        evidence.ok_or("the block of the last call does not change who is paid")
+        Some(lab.conclude(Grounds::Drawn(word)).assuming(assumption))
     }
 }

@@ -9,13 +9,12 @@ use super::{
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
     attack::{Lab, Ordinary, effects::is_customer, operators::refusals},
     experiment::{Run, Scenario},
     judge::{Judgement, first_exploit, first_violation, growth, liveness, solvency, stranded},
-    witness::{Cause, Checked::NotApplicable, Violation},
+    proof::{Cause, Checked::NotApplicable, Violation},
 };
 use alloy_primitives::map::HashSet;
 use bellwether_evm::evm::{Branch, CallTarget, Edge, Instruments, Status};
@@ -57,7 +56,7 @@ impl Oracle for BlockedExit {
         }
     }
 
-    fn weigh(&self, _: &Violation, lab: &mut Lab<'_>) -> Option<Weight> {
+    fn prove(&self, _: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
         lab.focus()?;
         let scenario = lab.scenario()?;
         let run = lab.runner.run(&scenario)?;
@@ -68,7 +67,7 @@ impl Oracle for BlockedExit {
             .or_try_if(lab.may_search && run.succeeded(), || search(lab, &scenario, &run))
             .or_try(|| liveness::forced_ether(lab, &scenario, &run))
             .or_try_if(run.succeeded() && has_loop(&run.branches), || growth::judge(lab, &scenario, &run));
-        lab.unfocus(judgement).weight(lab)
+        Some(lab.unfocus(judgement))
     }
 }
 

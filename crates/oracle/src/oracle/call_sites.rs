@@ -1,13 +1,9 @@
 //! Reports a violation at one of the contract's external calls.
 
 use super::{execution::Execution, violations::Violations};
-use crate::{
-    experiment::{Runner, Scenario},
-    witness::{Cause, Replay},
-};
-use alloy_primitives::{Address, U256};
+use crate::proof::Cause;
 use bellwether_evm::evm::{CallTarget, FailureKind, TEST_ADDRESS};
-use bellwether_world::{input::InstanceId, world::is_deployer};
+use bellwether_world::world::is_deployer;
 use std::collections::BTreeSet;
 
 /// Adds a violation at the call site of each trace event that `is_sought`.
@@ -48,34 +44,4 @@ pub(super) fn report_unprivileged(
 pub(super) fn is_first_move() -> impl FnMut(FailureKind) -> bool {
     let mut moved = BTreeSet::new();
     move |kind| matches!(kind, FailureKind::TokenMove { token, .. } if moved.insert(token))
-}
-
-impl Replay<'_> {
-    /// A runner, and the call as a scenario.
-    pub(super) fn experiment(&self) -> Result<(Runner<'_>, Scenario), &'static str> {
-        let call = self.transaction.clone().ok_or("it happens during deployment")?;
-        Ok((
-            Runner::new(self.harness, self.harness.executor(), u64::MAX),
-            Scenario::new(self.before.clone().into(), vec![call]),
-        ))
-    }
-
-    /// Whether an account receives ether.
-    pub(super) fn pays(&self, account: Address) -> bool {
-        let sent = if account == self.call.sender { self.call.value } else { U256::ZERO };
-        self.after.balance(account).saturating_add(sent) > self.before.balance(account)
-    }
-
-    /// The first token that the call transfers, and its recipient.
-    pub(super) fn moved_tokens(&self) -> Result<(InstanceId, Address), &'static str> {
-        let moved = self.failures.iter().find_map(|failure| match failure.kind {
-            FailureKind::TokenMove { token, to, .. } => Some((token, to)),
-            _ => None,
-        });
-        let (token, to) = moved.ok_or("nobody gets tokens any more")?;
-        let token = self.harness.calls.at(token);
-        token
-            .map(|token| (token, to))
-            .ok_or("the token is created on the way, and no test knows its address beforehand")
-    }
 }

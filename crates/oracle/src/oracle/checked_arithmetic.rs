@@ -4,13 +4,16 @@
 use super::{
     check,
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
-use crate::witness::{Cause, Evidence, Replay, Violation};
+use crate::{
+    attack::Lab,
+    judge::Judgement,
+    proof::{Cause, Checked::Violated, Grounds, Proof, Violation},
+};
 
 const META: OracleMeta = oracle_meta!("checked-arithmetic", "Checked arithmetic overflows");
 
@@ -41,11 +44,7 @@ impl Oracle for CheckedArithmetic {
         });
     }
 
-    fn weigh(&self, _: &Violation, _: &mut Trial<'_>) -> Option<Weight> {
-        Some(Weight::always("The result does not fit its type, so that the call reverts."))
-    }
-
-    fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        check::evidence(violation.cause, replay)
+    fn prove(&self, _: &Violation, _: &mut Lab<'_>) -> Option<Judgement> {
+        Some(Violated(Proof::of(Grounds::Always("The result does not fit its type, so that the call reverts."))))
     }
 }

@@ -7,13 +7,16 @@ mod inherited;
 use super::{
     check,
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
-use crate::witness::{Cause, Evidence, Replay, Violation};
+use crate::{
+    attack::Lab,
+    judge::Judgement,
+    proof::{Cause, Checked::Violated, Violation},
+};
 use bellwether_evm::evm::FailureKind;
 use bellwether_source::compile::NodeKind;
 
@@ -64,12 +67,8 @@ impl Oracle for CompilerCheck {
         }
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let weight = check::weigh(violation, trial);
-        (inherited::rejects_input(trial, violation, &weight.grounds) != Some(true)).then_some(weight)
-    }
-
-    fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        check::evidence(violation.cause, replay)
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
+        let proof = check::prove(violation, lab);
+        (inherited::rejects_input(lab, violation, &proof.grounds) != Some(true)).then_some(Violated(proof))
     }
 }

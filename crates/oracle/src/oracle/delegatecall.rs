@@ -4,18 +4,19 @@
 use super::{
     call_sites,
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
+    attack::Lab,
     judge::{
+        Judgement,
         attacker::{self, StrangerPower, Strangers},
         caveats,
     },
-    witness::{Evidence, Replay, Violation},
+    proof::{Checked::Violated, Grounds, Violation},
 };
 use bellwether_evm::evm::{FailureKind, Instruments};
 
@@ -50,17 +51,13 @@ impl Oracle for Delegatecall {
         call_sites::report_unprivileged(execution, violations, is_sought, "delegatecall can run anyone's code");
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
         let because = "Any unprivileged account can choose the target of the `delegatecall`. The target's code \
                        can overwrite all storage and take the ether.";
-        let Strangers { power, attack } = attacker::unprivileged_operation(trial, violation);
-        let scenario = trial.scenario_of(attack.clone()).filter(|_| power == StrangerPower::Choose)?;
-        let minimal = scenario.minimized(|shorter| trial.shows(shorter, &[], violation));
-        trial.witness.initializer = caveats::initializer(trial, &minimal, violation).map(|it| it.call);
-        Some(Weight::always(because).shown_by(attack))
-    }
-
-    fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        replay.operation(|kind| matches!(kind, FailureKind::Delegate { .. }))
+        let Strangers { power, attack } = attacker::unprivileged_operation(lab, violation);
+        let scenario = lab.scenario_of(attack.clone()).filter(|_| power == StrangerPower::Choose)?;
+        let minimal = scenario.minimized(|shorter| lab.shows(shorter, &[], violation));
+        lab.draft.initializer = caveats::initializer(lab, &minimal, violation).map(|it| it.call);
+        Some(Violated(lab.conclude(Grounds::Always(because)).shown_by(attack)))
     }
 }

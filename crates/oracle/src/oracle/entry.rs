@@ -3,7 +3,7 @@
 use super::execution::Execution;
 use crate::{
     attack::Subject,
-    witness::{Place, PlaceKind},
+    proof::{Place, PlaceKind},
 };
 use bellwether_evm::evm::CallTarget;
 use bellwether_source::compile::Span;

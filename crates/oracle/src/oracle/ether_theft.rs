@@ -4,22 +4,26 @@
 use super::{
     call_sites,
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
+    attack::Lab,
     judge::{
+        Judgement,
         gain::theft::{self, Theft},
         hijack::{self, Copied, Trick},
     },
-    witness::{Cause, Evidence, Getter, Grounds, Replay, Violation},
+    proof::{
+        Assumption, Cause,
+        Checked::{NotApplicable, Violated},
+        Grounds, Violation,
+    },
 };
 use alloy_primitives::Address;
 use bellwether_evm::evm::{Branch, CallTarget, FailureKind, Instruments, Status};
-use bellwether_source::project::Level;
 use bellwether_world::{
     harness::Harness,
     world::{INITIAL_BALANCE, users},
@@ -86,31 +90,30 @@ impl Oracle for EtherTheft {
         }
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        if violation.cause == Cause::Other(PHISHING) {
-            let Trick { taken, tricked, attack } = hijack::phishing(trial, violation).conclude(trial)?;
-            return Some(Weight::at_most(Level::Warning, Grounds::Tricked { taken, tricked }).shown_by(attack));
-        }
-        if violation.cause == Cause::Other(FRONT_RUNNING) {
-            let Copied { taken, author, attack } = hijack::front_running(trial, violation).conclude(trial)?;
-            // A plain theft needs no front-running.
-            if theft::theft(trial, violation).is_violated() {
-                return None;
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
+        Some(match violation.cause {
+            Cause::Other(PHISHING) => {
+                hijack::phishing(lab, violation).map_violation(|Trick { taken, tricked, attack }| {
+                    lab.conclude(Grounds::Tricked { taken, tricked }).assuming(Assumption::Phishing).shown_by(attack)
+                })
             }
-            return Some(Weight::at_most(Level::Warning, Grounds::Copied { taken, author }).shown_by(attack));
-        }
-        let Theft { token, taken, share, only_first, attack } = theft::theft(trial, violation).conclude(trial)?;
-        // If only the first caller succeeds, the deployer may well get there first.
-        let most = if only_first { Level::Warning } else { Level::Error };
-        Some(Weight::at_most(most, Grounds::Taken { token, taken, share, only_first }).shown_by(attack))
-    }
-
-    fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        if violation.cause == Cause::Other(TOKENS_TAKEN) {
-            let (token, thief) = replay.moved_tokens()?;
-            return Ok(Evidence::GainsTokens(Getter::balance(token, thief)));
-        }
-        let thief = users().find(|user| replay.pays(*user)).ok_or("nobody is paid any more")?;
-        Ok(Evidence::Gains(thief, None))
+            Cause::Other(FRONT_RUNNING) => {
+                hijack::front_running(lab, violation).and_then(|Copied { taken, author, attack }| {
+                    // A plain theft needs no front-running.
+                    if theft::theft(lab, violation).is_violated() {
+                        return NotApplicable;
+                    }
+                    Violated(
+                        lab.conclude(Grounds::Copied { taken, author })
+                            .assuming(Assumption::FrontRunning)
+                            .shown_by(attack),
+                    )
+                })
+            }
+            _ => theft::theft(lab, violation).map_violation(|Theft { token, taken, share, only_first, attack }| {
+                let proof = lab.conclude(Grounds::Taken { token, taken, share, only_first });
+                proof.assuming(only_first.then_some(Assumption::FirstCaller)).shown_by(attack)
+            }),
+        })
     }
 }

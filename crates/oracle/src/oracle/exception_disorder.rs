@@ -4,18 +4,17 @@
 use super::{
     call_sites,
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
-    judge::callee,
-    witness::{Evidence, Grounds, Replay, Violation},
+    attack::Lab,
+    judge::{Judgement, callee},
+    proof::{Assumption, Grounds, Violation},
 };
 use bellwether_evm::evm::{FailureKind, Instruments, Status};
-use bellwether_source::project::Level;
 use bellwether_world::world::is_actor;
 
 const META: OracleMeta = oracle_meta!("exception-disorder", "Ignored revert of a callee");
@@ -45,20 +44,16 @@ impl Oracle for ExceptionDisorder {
         call_sites::report(execution, violations, is_sought, "failure of the called contract goes unnoticed");
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
         // A `try` handles the failure explicitly.
-        let text = &trial.harness().build.source(violation.place.source).text;
-        let is_tried = text.get(..violation.place.span.start as usize)?.trim_end().ends_with("try");
-        let because = "Check the call's return value.";
-        (!is_tried).then(|| callee::ignores_contract(trial, violation))?.conclude(trial)?;
-        Some(Weight::at_most(Level::Warning, Grounds::Always(because)))
-    }
-
-    fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        let failed = replay.failures.iter().find_map(|failure| match failure.kind {
-            FailureKind::FailedCall { to, .. } => Some(to),
-            _ => None,
-        });
-        failed.map(Evidence::Unnoticed).ok_or("no call fails any more")
+        let text = &lab.harness().build.source(violation.place.source).text;
+        if text.get(..violation.place.span.start as usize)?.trim_end().ends_with("try") {
+            return None;
+        }
+        let grounds = Grounds::Always("Check the call's return value.");
+        Some(
+            callee::ignores_contract(lab, violation)
+                .map_violation(|()| lab.conclude(grounds).assuming(Assumption::IgnoredFailure)),
+        )
     }
 }

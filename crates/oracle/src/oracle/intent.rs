@@ -1,6 +1,6 @@
 //! Names and comments that say what the author intends. They lower a finding's level and never hide it.
 
-use crate::witness::Place;
+use crate::proof::{Assumption, Place};
 use bellwether_evm::evm::Wrap;
 use bellwether_source::{
     compile::{Build, OperationKind, Span},
@@ -23,14 +23,14 @@ pub fn is_harness(harness: &Harness) -> bool {
 }
 
 /// The reason why wrapping looks intended at a location, if any.
-pub(super) fn wrapping(build: &Build, place: Place, wrap: &Wrap) -> Option<String> {
+pub(super) fn wrapping(build: &Build, place: Place, wrap: &Wrap) -> Option<Assumption> {
     let PlaceNames { function, expression, .. } = place.names(build);
     let is_clock = wrap.ty.bits <= MAX_CLOCK_BITS && names::CLOCKS.is_in(expression);
     if wrap.kind != OperationKind::Narrow && (is_clock || names::ACCUMULATORS.is_in(expression)) {
-        return Some("the operands' names suggest an accumulator or a clock that is meant to wrap".to_owned());
+        return Some(Assumption::WrappingOperands);
     }
     if names::WRAPPING.is_in(function) {
-        return Some(format!("the name `{function}` suggests that wrapping is intended"));
+        return Some(Assumption::WrappingFunction(function.to_owned()));
     }
     let source = build.source(place.source);
     let own = source.lines.line(place.span.start)..=source.lines.line(place.span.end);
@@ -41,7 +41,7 @@ pub(super) fn wrapping(build: &Build, place: Place, wrap: &Wrap) -> Option<Strin
             || source.lines.line(comment.end) + 1 == *own.start() && before.trim().is_empty()
     };
     let is_intended = Comments::of(&source.text).spans().filter(is_about).any(|span| approves(span.text(&source.text)));
-    is_intended.then(|| "a comment says that wrapping is intended".to_owned())
+    is_intended.then_some(Assumption::WrappingComment)
 }
 
 fn approves(comment: &str) -> bool {

@@ -1,7 +1,7 @@
 //! The `Oracle` trait and its inputs, independent of any particular oracle.
 
-use super::{execution::Execution, meta::OracleMeta, traits::Traits, violations::Violations, weight::Weight};
-use crate::witness::{Evidence, Replay, Violation};
+use super::{execution::Execution, meta::OracleMeta, traits::Traits, violations::Violations};
+use crate::{attack::Lab, judge::Judgement, proof::Violation};
 use alloy_primitives::U256;
 use bellwether_evm::{
     code::{ProgramId, Programs},
@@ -9,9 +9,6 @@ use bellwether_evm::{
 };
 use bellwether_source::compile::Build;
 use bellwether_world::input::CallTable;
-
-/// The context in which an oracle triages one violation.
-pub use crate::attack::Lab as Trial;
 
 /// Detects one class of bugs in executed transactions.
 pub trait Oracle: Send + Sync + std::fmt::Debug {
@@ -57,18 +54,9 @@ pub trait Oracle: Send + Sync + std::fmt::Debug {
     /// Adds goals for the search, given a transaction that is kept.
     fn goals(&self, _execution: &Execution<'_>, _goals: &mut Vec<WriteGoal>) {}
 
-    /// Triages a violation of this oracle, with counterfactual replays in `trial` where needed. Returns the highest
-    /// severity and the explanation, or `None` if this sequence does not prove a bug. Another sequence still may.
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight>;
-
-    /// The assertion with which a regression test observes a violation when the sequence is replayed.
-    ///
-    /// # Errors
-    ///
-    /// The reason why no test can observe the violation, as a clause that follows "because ".
-    fn evidence(&self, _violation: &Violation, _replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        Err("a test cannot observe the difference")
-    }
+    /// Tries to prove a violation of this oracle, with counterfactual replays in `lab` where needed. Returns `None` if a
+    /// precondition is absent. Another sequence may prove what this one does not.
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement>;
 }
 
 /// The facts that an oracle reads.

@@ -4,16 +4,19 @@
 
 use super::{
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     layout_collision::LAYOUT_COLLISION,
     meta::{OracleMeta, oracle_meta},
     property::FLIPPED,
     slot_collision::SLOT_COLLISION,
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
-use crate::witness::{Cause, Evidence, Place, PlaceKind, Replay, Violation};
+use crate::{
+    attack::Lab,
+    judge::Judgement,
+    proof::{Cause, Place, PlaceKind, Violation},
+};
 use bellwether_source::compile::SourceRange;
 
 const META: OracleMeta = oracle_meta!("layout-change", "Incompatible storage layout upgrade");
@@ -69,11 +72,7 @@ impl Oracle for LayoutChange {
 
     fn after_transaction(&self, _: &Execution<'_>, _: &mut Violations<'_>) {}
 
-    fn weigh(&self, _: &Violation, _: &mut Trial<'_>) -> Option<Weight> {
+    fn prove(&self, _: &Violation, _: &mut Lab<'_>) -> Option<Judgement> {
         None
-    }
-
-    fn evidence(&self, _: &Violation, _: &Replay<'_>) -> Result<Evidence, &'static str> {
-        Err("no single call that was tried uses the variable in another slot than before")
     }
 }

@@ -4,20 +4,22 @@
 
 use super::{
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
-use crate::witness::{Cause, Evidence, Getter, Place, PlaceKind, Replay, Violation};
+use crate::{
+    attack::Lab,
+    judge::Judgement,
+    proof::{Cause, Checked::Violated, Grounds, Place, PlaceKind, Proof, Violation},
+};
 use alloy_primitives::{Address, U256};
 use bellwether_evm::{
     code::{Derivation, Layout, Programs, Stage, StorageField},
     evm::{FailureKind, Instruments},
 };
 use bellwether_source::compile::{Build, ContractId, SourceRange};
-use bellwether_world::input::InstanceId;
 use revm::bytecode::opcode;
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -72,10 +74,10 @@ impl Oracle for LayoutCollision {
         }
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
         let Cause::Collision(declaration, _) = violation.cause else { return None };
-        let build = &trial.harness().build;
-        let programs = &trial.harness().programs;
+        let build = &lab.harness().build;
+        let programs = &lab.harness().programs;
         let variable = variable_of_proxy(build, programs, declaration)?;
         if has_matching_implementation(build, programs, &variable) {
             return None;
@@ -83,21 +85,7 @@ impl Oracle for LayoutCollision {
         let because = "Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites \
                        the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both \
                        contracts.";
-        Some(Weight::always(because))
-    }
-
-    fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        let Cause::Collision(proxy_variable, written_variable) = violation.cause else {
-            return Err("the layouts have not been compared on this build yet");
-        };
-        let slots = written_slots(replay);
-        if let Some(getter) = altered_getter(replay, &slots, proxy_variable, written_variable) {
-            return Ok(Evidence::Alters(getter));
-        }
-        match slots.iter().find(|written| replay.own_slots.contains(&(written.account, written.slot))) {
-            Some(shared) => Ok(Evidence::Shares(shared.proxy, shared.slot)),
-            None => Err("nothing reads the proxy's variable"),
-        }
+        Some(Violated(Proof::of(Grounds::Always(because))))
     }
 }
 
@@ -131,49 +119,6 @@ impl DelegatedWrite {
             proxy_layout.collision(&implementation_layout, self.slot, self.changed_bits)?;
         Some((proxy_leaf.declaration?, written_leaf.declaration?))
     }
-}
-
-/// A slot of a proxy that a replay writes under DELEGATECALL.
-struct WrittenSlot {
-    account: Address,
-    proxy: InstanceId,
-    slot: U256,
-}
-
-/// The slots that a replay writes under DELEGATECALL, in the world's instances.
-fn written_slots(replay: &Replay<'_>) -> Vec<WrittenSlot> {
-    let mut slots = Vec::new();
-    for failure in &replay.failures {
-        if let FailureKind::DelegatedWrite { account, slot, .. } = failure.kind
-            && let Some(proxy) = replay.harness.calls.at(account)
-        {
-            slots.push(WrittenSlot { account, proxy, slot });
-        }
-    }
-    slots
-}
-
-/// A getter of the proxy's variable that returns another value after the replayed call.
-fn altered_getter(
-    replay: &Replay<'_>,
-    slots: &[WrittenSlot],
-    proxy_variable: SourceRange,
-    written_variable: SourceRange,
-) -> Option<Getter> {
-    let name = variable_name(&replay.harness.build, proxy_variable)?;
-    let written_name = variable_name(&replay.harness.build, written_variable);
-    let proxies = BTreeSet::from_iter(slots.iter().map(|written| written.proxy));
-    let mut getters = Vec::new();
-    for proxy in proxies {
-        getters.extend(Getter::candidates(replay, proxy, name, written_name));
-    }
-    getters.into_iter().find(|getter| replay.alters(getter))
-}
-
-fn variable_name(build: &Build, declaration: SourceRange) -> Option<&str> {
-    let (source, span) = declaration;
-    let (name, _) = build.source(source).ast.declared(span)?;
-    Some(name)
 }
 
 /// The slots in which the build's proxies keep their own variables.

@@ -45,9 +45,9 @@ mod traits;
 mod unchecked_call;
 mod uninitialized_storage;
 mod violations;
-mod weight;
 
 pub use self::{
+    check::is_panic,
     entry::{contract_place, function_place},
     ether_theft::TOKENS_TAKEN,
     intent::is_harness,
@@ -58,14 +58,14 @@ pub use self::{
     registry::{SAMPLED, all, enabled, find, is_attack, is_stated, only, sample_index, sampled, traits},
     slot_collision::SLOT_COLLISION,
     traits::{Traits, UserCheck},
+    uninitialized_storage::overwritten as overwritten_by_pointer,
 };
 pub use self::{
     execution::Execution,
-    interface::{Needs, Oracle, Trial, WriteGoal},
+    interface::{Needs, Oracle, WriteGoal},
     meta::OracleMeta,
-    set::OracleSet,
+    set::{OracleSet, Rejection},
     violations::Violations,
-    weight::Weight,
 };
 pub use crate::{
     judge::{
@@ -74,10 +74,9 @@ pub use crate::{
         gain::theft::Theft,
         upgrade::Timelines,
     },
-    witness::{
-        Arrival, Cause, Compared, ComparedWord, Difference, Evidence, Expected, Getter, Grounds, Moved, Mover,
-        OutOfOrder, Overwriting, Place, PlaceKind, Replay, SENTINEL_SLOT, Share, StatedComparison, StatedSides,
-        StoredRead, StoredWord, Violation,
+    proof::{
+        Arrival, Cause, Compared, ComparedWord, Difference, Expected, Grounds, Moved, Mover, OutOfOrder, Overwriting,
+        Place, PlaceKind, SENTINEL_SLOT, Share, StatedComparison, StatedSides, StoredRead, Violation,
     },
 };
 pub use bellwether_source::project::SETTINGS;

@@ -9,30 +9,30 @@ mod cancelling;
 use super::{
     execution::Execution,
     intent,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
-    place::{Located, MergedCode, Path},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
+    attack::Lab,
     judge::{
-        arithmetic,
+        Judgement, arithmetic,
         attacker::{self, StrangerPower, Strangers},
         caveats, holders, operands,
     },
-    witness::{Arrival, Cause, Evidence, Grounds, Place, Replay, Violation},
+    proof::{
+        Arrival, Assumption, Cause,
+        Checked::{NotApplicable, Violated},
+        Difference, Grounds, Place, Proof, Violation,
+    },
 };
 use alloy_primitives::U256;
 use bellwether_evm::{
     code::{ArithmeticSite, Program, Programs},
-    evm::{Call, CallTarget, Failure, FailureKind, Instruments, START, Wrap},
+    evm::{Call, CallTarget, Failure, FailureKind, START, Wrap},
 };
-use bellwether_source::{
-    compile::{Build, IntegerType, Jump, Operation, OperationKind, SourceId, SourceRange},
-    project::Level,
-};
+use bellwether_source::compile::{Build, IntegerType, Jump, Operation, OperationKind, SourceId, SourceRange};
 use bellwether_world::world::is_deployer;
 
 const META: OracleMeta = oracle_meta!("overflow", "Unchecked arithmetic wraps around");
@@ -103,66 +103,42 @@ impl Oracle for Overflow {
         }
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let difference = arithmetic::difference(trial, violation).conclude(trial)?;
-        let unprivileged = Violation { cause: cause(difference.wrap.kind), ..*violation };
-        let Strangers { power, attack } = Some(attacker::unprivileged_with_victims(trial, &unprivileged))
-            .filter(|it| it.power != StrangerPower::None)
-            .or_else(|| holders::any_holder(trial, &unprivileged, MAX_BITS))
-            .unwrap_or_default();
-        if trial.is_undeployed {
-            return None;
-        }
-        if power == StrangerPower::None || caveats::needs_privileged_signature(trial) {
-            trial.lower(Level::Information, "only a privileged account can trigger it");
-        } else if violation.cause == PRIVILEGED {
-            // The search may never repeat these arguments with another sender.
-            let attack = trial.scenario_of(attack)?;
-            trial.referral = trial.shows(&attack, &[], &unprivileged).then_some((unprivileged, attack.calls));
-            return None;
-        } else if !arithmetic::survives_capping(trial, MAX_BITS, attack, violation) {
-            trial.lower(Level::Information, format!("it needs an amount above 2^{MAX_BITS} from a privileged account"));
-        } else if operands::is_set_by_owner(trial, &difference.wrap.operands) {
-            trial.lower(
-                Level::Warning,
-                "an operand is a privileged account's setting, so check its range in the setter",
-            );
-        }
-        if let Some(reason) = intent::wrapping(&trial.harness().build, violation.place, &difference.wrap) {
-            trial.lower(Level::Information, reason);
-        }
-        let is_only_output = matches!(difference.arrival, Arrival::Logged | Arrival::Passed);
-        // A truncation may extract a flag or a packed field on purpose.
-        let is_minor = is_only_output || difference.wrap.kind == OperationKind::Narrow;
-        let most = if is_minor { Level::Warning } else { Level::Error };
-        Some(Weight::at_most(most, Grounds::Wraps(Box::new(difference))))
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
+        Some(
+            arithmetic::difference(lab, violation)
+                .and_then(|difference| prove_harm(difference, violation, lab).map_or(NotApplicable, Violated)),
+        )
     }
+}
 
-    fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        let (build, programs) = (&replay.harness.build, &replay.harness.programs);
-        let original = |failure: &Failure| {
-            let mapped = place(build, programs, failure)?;
-            let Some(located) = Located::of_arithmetic(build, mapped) else {
-                return Some((mapped.source, mapped.span));
-            };
-            let Failure { program, selector, ref history, .. } = *failure;
-            let path = Path { build, programs, visited: &[], program, selector, blocks: history };
-            Some(MergedCode::default().original(&path, located).range)
-        };
-        let is_own = |failure: &&Failure| {
-            matches!(failure.kind, FailureKind::Wrap(_))
-                && original(failure) == Some((violation.place.source, violation.place.span))
-        };
-        let failure = replay.failures.iter().find(is_own).ok_or("nothing wraps around any more")?;
-        let (mut runner, scenario) = replay.experiment()?;
-        runner.executor.set_instruments(&Instruments {
-            arithmetic: Some(programs.arithmetic(build).clone()),
-            ..Instruments::default()
-        });
-        arithmetic::saturate(&mut runner, &scenario, failure, violation.place)
-            .and_then(|(_, proof)| proof.evidence(replay))
-            .ok_or("what wraps around is only passed to contracts that no test knows")
+/// Finds out who can make an overflow have its effect.
+fn prove_harm(difference: Difference, violation: &Violation, lab: &mut Lab<'_>) -> Option<Proof> {
+    let unprivileged = Violation { cause: cause(difference.wrap.kind), ..*violation };
+    let Strangers { power, attack } = Some(attacker::unprivileged_with_victims(lab, &unprivileged))
+        .filter(|it| it.power != StrangerPower::None)
+        .or_else(|| holders::any_holder(lab, &unprivileged, MAX_BITS))
+        .unwrap_or_default();
+    if lab.is_undeployed {
+        return None;
     }
+    if power == StrangerPower::None || caveats::needs_privileged_signature(lab) {
+        lab.assume(Assumption::PrivilegedTrigger);
+    } else if violation.cause == PRIVILEGED {
+        // The search may never repeat these arguments with another sender.
+        let attack = lab.scenario_of(attack)?;
+        lab.referral = lab.shows(&attack, &[], &unprivileged).then_some((unprivileged, attack.calls));
+        return None;
+    } else if !arithmetic::survives_capping(lab, MAX_BITS, attack, violation) {
+        lab.assume(Assumption::PrivilegedAmount(format!("2^{MAX_BITS}")));
+    } else if operands::is_set_by_owner(lab, &difference.wrap.operands) {
+        lab.assume(Assumption::PrivilegedSetting);
+    }
+    let intent = intent::wrapping(&lab.harness().build, violation.place, &difference.wrap);
+    let is_only_output = matches!(difference.arrival, Arrival::Logged | Arrival::Passed);
+    // A truncation may extract a flag or a packed field on purpose.
+    let is_minor = is_only_output || difference.wrap.kind == OperationKind::Narrow;
+    let proof = lab.conclude(Grounds::Wraps(Box::new(difference))).assuming(intent);
+    Some(proof.assuming(is_minor.then_some(Assumption::MinorOverflow)))
 }
 
 fn cause(kind: OperationKind) -> Cause {

@@ -22,7 +22,7 @@ use self::invalid::{FoundPlace, Invalids};
 use super::execution::Execution;
 use crate::{
     experiment::panics::Proofs,
-    witness::{Cause, Place},
+    proof::{Cause, Place},
 };
 use bellwether_evm::{
     code::{BlockId, ProgramId},

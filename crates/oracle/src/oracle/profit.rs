@@ -7,7 +7,6 @@ use super::{
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
     attack::{
@@ -19,7 +18,7 @@ use crate::{
         Judge, Judgement, first_exploit, first_violation,
         gain::{self, claims, inflation, rounding},
     },
-    witness::{Cause, Checked::NotApplicable, Violation},
+    proof::{Cause, Checked::NotApplicable, Violation},
 };
 use bellwether_evm::evm::{CallTarget, Instruments, Status};
 use bellwether_world::{
@@ -82,7 +81,7 @@ impl Oracle for Profit {
         }
     }
 
-    fn weigh(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Weight> {
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
         // An attack of several calls may end on a market, and still be the fault of the main instance.
         lab.focus().or((violation.cause == SEVERAL_CALLS).then_some(()))?;
         let scenario = lab.scenario()?;
@@ -98,7 +97,7 @@ impl Oracle for Profit {
         let judgement = gain
             .or_try(|| first_violation(others, |judge| judge(lab, &scenario)))
             .or_try(|| search(lab, wants_one_call));
-        lab.unfocus(judgement).weight(lab)
+        Some(lab.unfocus(judgement))
     }
 }
 

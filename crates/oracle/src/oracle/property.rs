@@ -4,26 +4,22 @@
 use super::{
     check,
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     stated,
     traits::{Traits, UserCheck},
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
-    attack::flatten,
-    judge::{checks, isolation},
-    witness::{Cause, Evidence, Expected, Grounds, Place, PlaceKind, Replay, Violation},
+    attack::{Lab, flatten},
+    judge::{Judgement, checks, isolation},
+    proof::{Assumption, Cause, Checked::Violated, Expected, Grounds, Place, PlaceKind, Proof, Violation},
 };
 use bellwether_evm::evm::{
     Call, CallTarget, Outcome, Status, TestResult,
     selectors::{CHEATCODE_ERROR, PANIC},
 };
-use bellwether_source::{
-    compile::{NodeKind, SourceRange},
-    project::Level,
-};
+use bellwether_source::compile::{NodeKind, SourceRange};
 use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{CallId, CallTable, PropertyKind},
@@ -87,33 +83,22 @@ impl Oracle for PropertyHolds {
         }
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
         if violation.cause == Cause::Other(SETUP) {
-            return Some(Weight::at_most(Level::Error, Grounds::InSetup));
+            return Some(Violated(Proof::of(Grounds::InSetup)));
         }
-        let (kind, ended) = checks::last_outcome(trial, violation)?;
-        let compared = stated::stated_comparison(trial, &ended);
+        let (kind, ended) = checks::last_outcome(lab, violation)?;
+        let compared = stated::stated_comparison(lab, &ended);
         if violation.cause == Cause::Other(IGNORED) {
-            trial.witness.undecided = Some(LEGACY);
-            trial.lower(Level::Information, LEGACY);
+            lab.assume(Assumption::IgnoredByForge);
         } else {
-            isolation::triage(trial, violation, Some(&ended.status));
+            isolation::triage(lab, violation, Some(&ended.status));
         }
-        let weight = Weight::at_most(Level::Error, Grounds::Broken { expected: expected(kind), ended, compared });
-        Some(weight.needing_callback(flatten::needs_callback(trial, violation)))
-    }
-
-    fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        if replay.harness.world.reports_setup {
-            return Err("the tests of this contract fail already");
-        }
-        let property = called_property(replay.harness, &replay.call);
-        let is_symbolic = property.is_some_and(|(harness, call, _)| harness.calls.is_symbolic_test(call));
-        if is_symbolic && check::is_panic(&replay.outcome, 0x01) {
-            // After a fix, the test may reject the input with another revert.
-            return Ok(Evidence::Reverts(0x01));
-        }
-        Ok(Evidence::Broken(expected(property.map(|(.., kind)| kind))))
+        let needs_callback = flatten::needs_callback(lab, violation);
+        Some(Violated(Proof {
+            needs_callback,
+            ..lab.conclude(Grounds::Broken { expected: expected(kind), ended, compared })
+        }))
     }
 }
 
@@ -142,7 +127,6 @@ pub(super) fn called_property<'a>(harness: &'a Harness, call: &Call) -> Option<(
 
 const SETUP: &str = "test setup fails";
 const IGNORED: &str = "test fails an assertion that forge ignores";
-const LEGACY: &str = "an assertion fails, but forge ignores those of this ds-test; update it, or set `legacy_assertions = true` in foundry.toml";
 const REVERTS: &str = "call can revert, which breaks every invariant by `fail_on_revert`";
 
 impl Violation {

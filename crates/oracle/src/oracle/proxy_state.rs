@@ -4,26 +4,24 @@
 use super::{
     entry::{contract_place, entered, function_place},
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
+    attack::Lab,
     judge::{
+        Judgement,
         lost_variable::LostVariable,
         reinitializer::{ScriptedCall, gives_control, scripted_call},
         unset::effect,
         upgrade::{Excuse, Loss, Timelines, lost_result},
     },
-    witness::{Cause, Grounds, Place, PlaceKind, ProxyFault, Violation},
+    proof::{Assumption, Cause, Checked::Violated, Grounds, Place, PlaceKind, ProxyFault, Violation},
 };
 use bellwether_evm::evm::Status;
-use bellwether_source::{
-    compile::{Build, ContractId, Span},
-    project::Level,
-};
+use bellwether_source::compile::{Build, ContractId, Span};
 use bellwether_world::{
     harness::Harness,
     input::{CallId, CallTable, InstanceId, Transaction},
@@ -131,15 +129,14 @@ impl Oracle for ProxyState {
         }
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
         let (fault, remedy) = match violation.cause {
-            UNSET => unset(violation, trial)?,
-            LOST => lost(violation, trial)?,
-            REFUSED => refused(trial)?,
-            _ => reopened(trial).or_else(|| open(trial))?,
+            UNSET => unset(violation, lab)?,
+            LOST => lost(violation, lab)?,
+            REFUSED => refused(lab)?,
+            _ => reopened(lab).or_else(|| open(lab))?,
         };
-        trial.witness.proxy_fault = Some(fault);
-        Some(Weight::at_most(Level::Error, Grounds::Always(remedy)))
+        Some(Violated(lab.conclude(Grounds::ProxyFault { fault: Box::new(fault), remedy })))
     }
 }
 
@@ -161,17 +158,17 @@ fn place_of_loss(harness: &Harness, loss: &Loss, call: CallId) -> Place {
     }
 }
 
-fn unset(violation: &Violation, trial: &mut Trial<'_>) -> Option<(ProxyFault, &'static str)> {
-    let (harness, last) = (trial.harness, trial.last.as_ref()?);
+fn unset(violation: &Violation, lab: &mut Lab<'_>) -> Option<(ProxyFault, &'static str)> {
+    let (harness, last) = (lab.harness, lab.last.as_ref()?);
     let variables = harness.proxied()?.unset.iter().enumerate();
     let mut here = Vec::from_iter(variables.filter(|(_, variable)| place_of(harness, variable) == violation.place));
     here.sort_by_key(|(_, variable)| variable.setter.is_some());
     let (index, variable, effect) = here.into_iter().find_map(|(index, variable)| {
-        let effect = effect(harness, &mut trial.runner.executor, (&last.before, last.transaction), variable)?;
+        let effect = effect(harness, &mut lab.runner.executor, (&last.before, last.transaction), variable)?;
         Some((index, variable, effect))
     })?;
     if let Some(setter) = &variable.setter {
-        trial.witness.caveats.push((Level::Information, format!("the upgrade may call `{setter}`, which sets it")));
+        lab.assume(Assumption::UpgradeMaySet(setter.clone()));
     }
     let remedy = match variable.cause {
         UnsetCause::InitialValue | UnsetCause::Constructor => {
@@ -185,30 +182,29 @@ fn unset(violation: &Violation, trial: &mut Trial<'_>) -> Option<(ProxyFault, &'
     Some((ProxyFault::Unset { variable: index, effect }, remedy))
 }
 
-fn lost(violation: &Violation, trial: &mut Trial<'_>) -> Option<(ProxyFault, &'static str)> {
-    let (harness, last) = (trial.harness, trial.sequence.transactions.last()?);
-    let (loss, excuse) = lost_result(harness, &mut trial.runner.executor, trial.sequence)?;
+fn lost(violation: &Violation, lab: &mut Lab<'_>) -> Option<(ProxyFault, &'static str)> {
+    let (harness, last) = (lab.harness, lab.sequence.transactions.last()?);
+    let (loss, excuse) = lost_result(harness, &mut lab.runner.executor, lab.sequence)?;
     if place_of_loss(harness, &loss, last.call) != violation.place {
         return None;
     }
-    let reason = excuse.map(|excuse| match excuse {
-        Excuse::Repair(function) => format!("a call of `{function}` restores it, which the upgrade may make"),
-        Excuse::Assigned => "the migration assigns the variable, and only a getter shows that".to_owned(),
-        Excuse::GuessedArguments(function) => {
-            format!("the arguments of `{function}` are guessed, so add that call to `[world]`")
-        }
-    });
-    trial.witness.caveats.extend(reason.map(|reason| (Level::Information, reason)));
+    if let Some(excuse) = excuse {
+        lab.assume(match excuse {
+            Excuse::Repair(function) => Assumption::UpgradeMayRestore(function),
+            Excuse::Assigned => Assumption::AssignedByMigration,
+            Excuse::GuessedArguments(function) => Assumption::LostByGuessedMigration(function),
+        });
+    }
     let function = function_place(harness, last.call);
     if function != contract_place(harness) && function != violation.place {
-        trial.witness.related.push(((function.source, function.span), "the function whose result is lost"));
+        lab.draft.related.push(((function.source, function.span), "the function whose result is lost"));
     }
     let remedy = "Read the data as the old version stored it, or convert it in the upgrade.";
     Some((ProxyFault::Lost { actual: loss.actual, expected: loss.expected }, remedy))
 }
 
-fn refused(trial: &Trial<'_>) -> Option<(ProxyFault, &'static str)> {
-    let Trial { harness, sequence, .. } = trial;
+fn refused(lab: &Lab<'_>) -> Option<(ProxyFault, &'static str)> {
+    let Lab { harness, sequence, .. } = lab;
     let rules = harness.calls.proxy_rules()?;
     let is_planned = sequence.transactions == [rules.upgrade.as_ref()?.refused.clone()?];
     let remedy = "Give it a higher version number than deployed proxies have, and check it against what they store.";
@@ -216,21 +212,21 @@ fn refused(trial: &Trial<'_>) -> Option<(ProxyFault, &'static str)> {
         .then_some((ProxyFault::RefusedMigration, remedy))
 }
 
-fn reopened(trial: &mut Trial<'_>) -> Option<(ProxyFault, &'static str)> {
-    let (harness, last) = (trial.harness, trial.last.as_ref()?);
+fn reopened(lab: &mut Lab<'_>) -> Option<(ProxyFault, &'static str)> {
+    let (harness, last) = (lab.harness, lab.last.as_ref()?);
     let upgrade = harness.calls.proxy_rules()?.upgrade.as_ref()?;
-    if trial.sequence.transactions.len() > 1 || upgrade.reopened.iter().all(|it| it.call != last.transaction.call) {
+    if lab.sequence.transactions.len() > 1 || upgrade.reopened.iter().all(|it| it.call != last.transaction.call) {
         return None;
     }
     let remedy = "Give it the version number of the migration, or a lower one.";
-    gives_control(harness, &mut trial.runner.executor, &last.before, last.transaction)
+    gives_control(harness, &mut lab.runner.executor, &last.before, last.transaction)
         .then_some((ProxyFault::ReopenedInitializer, remedy))
 }
 
-fn open(trial: &mut Trial<'_>) -> Option<(ProxyFault, &'static str)> {
-    let (harness, last) = (trial.harness, trial.last.as_ref()?);
-    if !harness.calls.proxy_rules()?.is_front_running(trial.sequence)
-        || !gives_control(harness, &mut trial.runner.executor, &last.before, last.transaction)
+fn open(lab: &mut Lab<'_>) -> Option<(ProxyFault, &'static str)> {
+    let (harness, last) = (lab.harness, lab.last.as_ref()?);
+    if !harness.calls.proxy_rules()?.is_front_running(lab.sequence)
+        || !gives_control(harness, &mut lab.runner.executor, &last.before, last.transaction)
     {
         return None;
     }
@@ -238,8 +234,7 @@ fn open(trial: &mut Trial<'_>) -> Option<(ProxyFault, &'static str)> {
         ScriptedCall::Atomic => return None,
         ScriptedCall::Separate(script) => Some(script),
         ScriptedCall::Unknown => {
-            let reason = "no script shows whether the upgrade makes the call in the same transaction, which is safe";
-            trial.witness.caveats.push((Level::Information, reason.to_owned()));
+            lab.assume(Assumption::UnscriptedUpgrade);
             None
         }
     };

@@ -5,27 +5,23 @@
 use super::{
     call_sites,
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
-    experiment::{Experiment, Intervention, Observable, Relation},
+    attack::Lab,
     judge::{
+        Judgement,
         gain::reentry::{self, Reentry},
         stale,
     },
-    witness::{Cause, Counterfactual, Evidence, Getter, Grounds, OutOfOrder, Replay, Violation},
+    proof::{Assumption, Cause, Grounds, OutOfOrder, Violation},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{CallNode, FailureKind, Instruments, Status};
-use bellwether_source::project::Level;
-use bellwether_world::{
-    input::{Callback, CallbackAction},
-    world::{ACTORS, INITIAL_BALANCE, attacker, is_actor, users},
-};
+use bellwether_world::world::{ACTORS, INITIAL_BALANCE, attacker, is_actor, users};
 
 const META: OracleMeta = oracle_meta!("reentrancy", "Reentrancy");
 
@@ -106,66 +102,20 @@ impl Oracle for Reentrancy {
         }
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        if violation.cause == Cause::Other(OUT_OF_ORDER) {
-            let (found, attack) = stale::stale_state(trial, violation).conclude(trial)?;
-            // Other contracts rely on the view's result.
-            let most = match found {
-                OutOfOrder::Told { .. } => Level::Warning,
-                OutOfOrder::Left { .. } => Level::Information,
-            };
-            return Some(Weight::at_most(most, Grounds::OutOfOrder(Box::new(found))).shown_by(attack));
-        }
-        if gains_internal_balance(violation) {
-            let because = "No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.";
-            let attack = reentry::any_gain(trial, violation).conclude(trial)?;
-            return Some(Weight::at_most(Level::Error, Grounds::Always(because)).shown_by(attack));
-        }
-        let Reentry { gain, attack } = reentry::ether_gain(trial, violation).conclude(trial)?;
-        Some(Weight::at_most(Level::Error, Grounds::Reentered { gain }).shown_by(attack))
-    }
-
-    fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        if violation.cause == Cause::Other(OUT_OF_ORDER) {
-            let seen = replay.view_in_callback().or_else(|| replay.left_by_callback());
-            return seen.ok_or("what is left is kept by a contract that no test knows");
-        }
-        if gains_internal_balance(violation) {
-            return replay.left_by_callback().ok_or("what is gained is kept by a contract that no test knows");
-        }
-        let callers = users().filter(|user| attacker::has_succeeded(&replay.after, *user));
-        let paid = users().find(|user| replay.pays(*user));
-        let attacker = callers.clone().next().ok_or("nobody calls back any more")?;
-        Ok(Evidence::Gains(attacker, paid.filter(|paid| *paid != attacker)))
-    }
-}
-
-/// Whether the gain may be an internal balance instead of ether.
-fn gains_internal_balance(violation: &Violation) -> bool {
-    [HOOKED, CREDITED].map(Cause::Other).contains(&violation.cause)
-}
-
-impl Replay<'_> {
-    /// The view function that the attacker's callback calls.
-    fn view_in_callback(&self) -> Option<Evidence> {
-        let CallbackAction::Call(asked) = &self.transaction.as_ref()?.callback.as_deref()?.action else { return None };
-        let calls = &self.harness.calls;
-        let function = calls.function(asked.call);
-        let selector = function.selector.filter(|_| !function.can_change_state())?;
-        let key = asked.calldata(calls).get(4..36).map(U256::from_be_slice);
-        Some(Evidence::Tells(Getter { instance: asked.call.target, selector, key }))
-    }
-
-    /// A storage value that the call leaves only with its callback.
-    fn left_by_callback(&self) -> Option<Evidence> {
-        let (mut runner, scenario) = self.experiment().ok()?;
-        let accepts = Callback { action: CallbackAction::Answer, ..*scenario.calls[0].callback.as_deref()? };
-        let experiment = Experiment {
-            scenario: &scenario,
-            interventions: &[Intervention::React(0, Some(accepts))],
-            observables: &[Observable::Storage],
-            relation: Relation::Equal,
-        };
-        Counterfactual::new("without the callback", experiment.run(&mut runner)?).evidence(self)
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
+        Some(match violation.cause {
+            Cause::Other(OUT_OF_ORDER) => stale::stale_state(lab, violation).map_violation(|(found, attack)| {
+                let assumption = match found {
+                    OutOfOrder::Told { .. } => Assumption::StaleView,
+                    OutOfOrder::Left { .. } => Assumption::StaleWrite,
+                };
+                lab.conclude(Grounds::OutOfOrder(Box::new(found))).assuming(assumption).shown_by(attack)
+            }),
+            // The gain may be an internal balance instead of ether.
+            Cause::Other(HOOKED | CREDITED) => reentry::any_gain(lab, violation)
+                .map_violation(|attack| lab.conclude(Grounds::Credited).shown_by(attack)),
+            _ => reentry::ether_gain(lab, violation)
+                .map_violation(|Reentry { gain, attack }| lab.conclude(Grounds::Reentered { gain }).shown_by(attack)),
+        })
     }
 }

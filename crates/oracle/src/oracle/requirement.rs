@@ -4,18 +4,17 @@
 use super::{
     call_sites,
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
-    judge::reverts,
-    witness::{Evidence, Grounds, Replay, Violation},
+    attack::Lab,
+    judge::{Judgement, reverts},
+    proof::{Assumption, Grounds, Violation},
 };
 use bellwether_evm::evm::{FailureKind, Instruments, Status};
-use bellwether_source::project::Level;
 
 const META: OracleMeta = oracle_meta!("requirement", "Call that always reverts");
 
@@ -42,18 +41,10 @@ impl Oracle for Requirement {
         call_sites::report(execution, violations, is_sought, "called contract always refuses this");
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let because = "The callee reverted for every argument and sender tried. It depends only on the call \
-                       itself, so no other state can make it succeed.";
-        reverts::judge(trial, violation).conclude(trial)?;
-        Some(Weight::at_most(Level::Warning, Grounds::Always(because)))
-    }
-
-    fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        let is_refused = replay.failures.iter().any(|failure| matches!(failure.kind, FailureKind::Refused { .. }));
-        match is_refused && replay.outcome.status != Status::Success {
-            true => Ok(Evidence::Refused),
-            false => Err("the contract hides that it is refused"),
-        }
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
+        Some(
+            reverts::judge(lab, violation)
+                .map_violation(|()| lab.conclude(Grounds::AlwaysRefused).assuming(Assumption::AlwaysReverts)),
+        )
     }
 }

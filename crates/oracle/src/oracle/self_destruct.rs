@@ -4,18 +4,20 @@
 use super::{
     call_sites,
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
-    judge::attacker::{self, StrangerPower, Strangers},
-    witness::{Evidence, Grounds, Replay, Violation},
+    attack::Lab,
+    judge::{
+        Judgement,
+        attacker::{self, StrangerPower, Strangers},
+    },
+    proof::{Assumption, Checked::Violated, Grounds, Violation},
 };
 use bellwether_evm::evm::{FailureKind, Instruments};
-use bellwether_source::project::Level;
 
 const META: OracleMeta = oracle_meta!("self-destruct", "Unprotected selfdestruct");
 
@@ -44,25 +46,19 @@ impl Oracle for SelfDestruct {
         call_sites::report_unprivileged(execution, violations, is_sought, "contract can be destroyed by anyone");
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let Strangers { power, attack } = attacker::unprivileged_operation(trial, violation);
-        let weight = match power {
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
+        let Strangers { power, attack } = attacker::unprivileged_operation(lab, violation);
+        let because = match power {
             StrangerPower::None => return None,
             StrangerPower::Reach => {
-                if attacker::needs_release(trial, &attack, violation) {
-                    trial.lower(Level::Information, "a privileged call must allow it first");
+                if attacker::needs_release(lab, &attack, violation) {
+                    lab.assume(Assumption::PrivilegedRelease);
                 }
-                let because = "Any unprivileged account can do this, but cannot choose the recipient of the ether.";
-                Weight::at_most(Level::Warning, Grounds::Always(because))
+                lab.assume(Assumption::FixedBeneficiary);
+                "Any unprivileged account can do this, but cannot choose the recipient of the ether."
             }
-            StrangerPower::Choose => {
-                Weight::always("Any unprivileged account can do this and choose the recipient of the ether.")
-            }
+            StrangerPower::Choose => "Any unprivileged account can do this and choose the recipient of the ether.",
         };
-        Some(weight.shown_by(attack))
-    }
-
-    fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        replay.operation(|kind| matches!(kind, FailureKind::Destroy { .. }))
+        Some(Violated(lab.conclude(Grounds::Always(because)).shown_by(attack)))
     }
 }

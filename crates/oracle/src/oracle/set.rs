@@ -3,21 +3,17 @@
 
 use super::{
     execution::Execution,
-    interface::{Oracle, Trial, WriteGoal},
+    interface::{Oracle, WriteGoal},
     place::Places,
     property::called_property,
-    registry::{SAMPLED, sample_index, traits},
+    registry::{SAMPLED, sample_index},
     traits::{Traits, UserCheck},
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
-    attack::{LastCall, NOT_CHECKED, Roles},
-    judge::{
-        assumptions::{self, needs_only_dependencies},
-        operands::needs_invented_token,
-    },
-    witness::{Assumption, Checked, Skip, Violation, Witness},
+    attack::{Lab, LastCall, NOT_CHECKED, Roles},
+    judge::assumptions,
+    proof::{Checked, Proof, Skip, Violation},
 };
 use bellwether_evm::{
     code::Programs,
@@ -26,13 +22,31 @@ use bellwether_evm::{
 use bellwether_fork::fork::reads;
 use bellwether_source::{
     compile::Build,
-    project::{Config, Level, Products},
+    project::{Config, Products},
 };
 use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{CallId, CallTable, MadeCalls, Sequence, Transaction},
 };
 use std::{collections::BTreeMap, sync::Arc};
+
+/// Why an oracle did not prove a violation.
+#[derive(Debug, Clone)]
+pub struct Rejection {
+    /// Whether the law held, or the experiments did not apply or did not finish. It is never a violation.
+    pub result: Checked<(), ()>,
+    /// The code that the experiments ran.
+    pub entered: BlockSet,
+    /// Another violation that they came across, with the transactions that show it after the same setup.
+    pub referral: Option<(Violation, Vec<Transaction>)>,
+}
+
+impl Rejection {
+    /// A rejection that took no experiment.
+    pub fn of(result: Checked<(), ()>) -> Box<Self> {
+        Box::new(Self { result, entered: BlockSet::default(), referral: None })
+    }
+}
 
 /// The enabled oracles.
 #[derive(Debug)]
@@ -46,19 +60,12 @@ pub struct OracleSet {
     /// The combined instrumentation of all oracles in the set.
     instruments: Instruments,
     places: Places,
-    /// The triage transactions since the last `take_trial_runs`.
-    trial_runs: u64,
     /// The total number of triage transactions.
     runs: u64,
     /// Calls that triage reuses as callbacks.
     made: Arc<MadeCalls>,
     /// The observed role of each function.
     pub roles: Arc<Roles>,
-    /// The result of the latest triage, until it is taken.
-    last_triage: Checked<(), ()>,
-    referral: Option<(Violation, Vec<Transaction>)>,
-    /// The code that experiments ran since it was last taken.
-    entered: BlockSet,
     /// Whether sampled oracles search for attacks.
     pub may_search: bool,
     /// Distinguishes the project's production contracts from its mocks.
@@ -88,13 +95,11 @@ impl OracleSet {
             oracles,
             instruments,
             places: Places::default(),
-            trial_runs: 0,
+
             runs: 0,
             made: Arc::default(),
             roles: Arc::default(),
-            last_triage: Checked::NotApplicable,
-            referral: None,
-            entered: BlockSet::default(),
+
             may_search: true,
             products: Arc::new(Config::default().products()),
             scripts: BTreeMap::new(),
@@ -187,62 +192,23 @@ impl OracleSet {
         found
     }
 
-    /// Triages a violation in the last step of a sequence. `last` is `None` if that step belongs to the setup.
-    pub fn triage(
+    /// Tries to prove a violation in the last step of a sequence. `last` is `None` if that step belongs to the setup.
+    ///
+    /// # Errors
+    ///
+    /// If this sequence does not prove it.
+    pub fn prove(
         &mut self,
         violation: &Violation,
         harness: &Harness,
         sequence: &Sequence,
         last: Option<LastCall<'_>>,
-    ) -> Checked<(), Witness> {
-        self.referral = None;
-        let mut triage = self.run_experiments(violation, harness, sequence, last);
-        self.last_triage = match &mut triage {
-            Checked::Held(()) => Checked::Held(()),
-            Checked::Violated(_) => Checked::Violated(()),
-            Checked::NotApplicable => Checked::NotApplicable,
-            Checked::Skipped(skip) => {
-                let function =
-                    sequence.transactions.last().map_or("constructor", |it| &harness.calls.function(it.call).name);
-                skip.reason = format!("the attacks of `{}` on `{function}` {}", violation.oracle, skip.reason);
-                Checked::Skipped(skip.clone())
-            }
-        };
-        triage
-    }
-
-    /// The result of the latest triage since the last call.
-    pub fn take_triage(&mut self) -> Checked<(), ()> {
-        std::mem::replace(&mut self.last_triage, Checked::NotApplicable)
-    }
-
-    /// The code that experiments ran since the last call.
-    pub fn take_entered(&mut self) -> BlockSet {
-        std::mem::take(&mut self.entered)
-    }
-
-    /// Another violation that the latest triage came across, with the transactions that show it after the same setup.
-    pub fn take_referral(&mut self) -> Option<(Violation, Vec<Transaction>)> {
-        self.referral.take()
-    }
-
-    /// Records that the latest triage's witness was set aside.
-    pub fn skip_triage(&mut self, reason: String, remedy: &'static str) {
-        self.last_triage = Checked::skipped(NOT_CHECKED, reason, remedy);
-    }
-
-    fn run_experiments(
-        &mut self,
-        violation: &Violation,
-        harness: &Harness,
-        sequence: &Sequence,
-        last: Option<LastCall<'_>>,
-    ) -> Checked<(), Witness> {
+    ) -> Result<Proof, Box<Rejection>> {
         let Some(&(oracle, ..)) = self.oracles.iter().find(|(oracle, ..)| oracle.meta().id == violation.oracle) else {
-            return Checked::NotApplicable;
+            return Err(Rejection::of(Checked::NotApplicable));
         };
         if last.as_ref().is_some_and(|last| has_consent(oracle, harness, std::slice::from_ref(last.transaction))) {
-            return Checked::NotApplicable;
+            return Err(Rejection::of(Checked::NotApplicable));
         }
         let mut executor = harness.executor();
         executor.set_instruments(&self.instruments);
@@ -251,34 +217,14 @@ impl OracleSet {
         let (roles, proofs) = (self.roles.clone(), self.places.proofs.clone());
         let mut judge =
             |executor: &Executor, outcome: &Outcome| self.judge_failures([true; SAMPLED], executor, outcome);
-        let mut trial = Trial::new(harness, executor, (sequence, last), (&roles, &made), &products, &mut judge);
-        trial.may_search = may_search;
-        trial.proofs = proofs;
-        let (weight, missing) = reads::with_last_miss(|| {
-            let weight = oracle.weigh(violation, &mut trial);
-            if trial.spare_waiting_deposits() { oracle.weigh(violation, &mut trial) } else { weight }
-        });
-        // An experiment that could not run proves nothing. A failed assertion needs no proof.
-        let is_user_check = oracle.traits().user_check.is_some();
-        let is_proved = is_user_check || missing.is_none() && !trial.runner.is_exhausted();
-        let weight = weight.filter(|weight| {
-            let calls = weight.attack.as_ref().unwrap_or(&sequence.transactions);
-            let is_forced = calls.iter().any(|call| harness.is_forced(call));
-            is_proved && !has_consent(oracle, harness, calls) && (is_user_check || !is_forced)
-        });
-        if let Some(weight) = &weight {
-            add_assumption(&mut trial, weight, sequence, violation);
-        }
-        let (runs, witness) = (trial.runner.runs().saturating_sub(trial.free_runs), std::mem::take(&mut trial.witness));
-        let missing = missing.map(|why| Skip::new(NOT_CHECKED, format!("did not run: {why}"), ""));
-        let unproven = missing.or_else(|| trial.gap(false)).map_or_else(|| trial.judgement.clone(), Checked::Skipped);
-        let (referral, entered) = (trial.referral.take(), trial.runner.executor.take_entered());
-        drop(trial);
-        self.entered.merge(&entered);
-        self.referral = referral;
-        self.trial_runs += runs;
+        let mut lab = Lab::new(harness, executor, (sequence, last), (&roles, &made), &products, &mut judge);
+        lab.may_search = may_search;
+        lab.proofs = proofs;
+        let result = run_experiments(oracle, violation, &mut lab);
+        let runs = lab.runner.runs().saturating_sub(lab.free_runs);
+        drop(lab);
         self.runs += runs;
-        weight.map_or(unproven, |weight| Checked::Violated(witness.with_triage(weight)))
+        result
     }
 
     /// Records a call that led to a new state, for triage to reuse as a callback.
@@ -301,11 +247,6 @@ impl OracleSet {
         Self { made: std::mem::take(&mut others.made), roles: std::mem::take(&mut others.roles), ..self }
     }
 
-    /// The transactions spent on triage since the last call.
-    pub fn take_trial_runs(&mut self) -> u64 {
-        std::mem::take(&mut self.trial_runs)
-    }
-
     /// Goals for the search, given the last transaction of the executor.
     pub fn goals(&self, executor: &Executor, outcome: &Outcome) -> Vec<WriteGoal> {
         let mut goals = Vec::new();
@@ -318,30 +259,40 @@ impl OracleSet {
     }
 }
 
+fn run_experiments(oracle: &dyn Oracle, violation: &Violation, lab: &mut Lab<'_>) -> Result<Proof, Box<Rejection>> {
+    let (harness, sequence) = (lab.harness, lab.sequence);
+    let (judgement, missing) = reads::with_last_miss(|| {
+        let judgement = oracle.prove(violation, lab);
+        if lab.spare_waiting_deposits() { oracle.prove(violation, lab) } else { judgement }
+    });
+    let mut result = match judgement.unwrap_or(Checked::NotApplicable) {
+        Checked::Violated(proof) => {
+            let calls = proof.attack.as_ref().unwrap_or(&sequence.transactions);
+            // An experiment that could not run proves nothing. A failed assertion needs no experiment.
+            let is_conclusive = oracle.traits().user_check.is_some()
+                || missing.is_none() && !lab.runner.is_exhausted() && !calls.iter().any(|call| harness.is_forced(call));
+            if is_conclusive && !has_consent(oracle, harness, calls) {
+                let assumption = assumptions::needed(lab, violation, &proof, oracle.traits().holds_for_any_caller);
+                return Ok(proof.assuming(assumption));
+            }
+            Checked::NotApplicable
+        }
+        other => other.map_violation(drop),
+    };
+    let missing = missing.map(|why| Skip::new(NOT_CHECKED, format!("did not run: {why}"), ""));
+    if let Some(skip) = missing.or_else(|| lab.gap(false)) {
+        result = Checked::Skipped(skip);
+    }
+    if let Checked::Skipped(skip) = &mut result {
+        let function = sequence.transactions.last().map_or("constructor", |it| &harness.calls.function(it.call).name);
+        skip.reason = format!("the attacks of `{}` on `{function}` {}", violation.oracle, skip.reason);
+    }
+    Err(Box::new(Rejection { result, entered: lab.runner.executor.take_entered(), referral: lab.referral.take() }))
+}
+
 /// Whether a signature authorises calls that the oracle would report as unauthorised.
 fn has_consent(oracle: &dyn Oracle, harness: &Harness, calls: &[Transaction]) -> bool {
     harness.calls.signs && oracle.is_unauthorised() && calls.iter().any(|call| call.is_signed(&harness.calls))
-}
-
-/// Records what an error or a warning has to assume about its world.
-fn add_assumption(trial: &mut Trial<'_>, weight: &Weight, sequence: &Sequence, violation: &Violation) {
-    let is_severe = weight.most.max(trial.witness.most()) < Level::Information;
-    if !is_severe || trial.witness.blame.is_some() || trial.runner.is_exhausted() {
-        return;
-    }
-    let calls = weight.attack.as_ref().unwrap_or(&sequence.transactions);
-    if needs_only_dependencies(trial, weight.attack.as_deref(), violation) {
-        trial
-            .witness
-            .caveats
-            .push((Level::Information, "the calls and the failure are all in dependencies".to_owned()));
-        return;
-    }
-    let is_check = traits(violation.oracle).holds_for_any_caller;
-    let of_token = (is_check && needs_invented_token(trial, violation)).then_some(Assumption::LyingToken);
-    if let Some(assumption) = of_token.or_else(|| assumptions::needed(trial, calls, violation, &weight.grounds)) {
-        trial.witness.assume(assumption);
-    }
 }
 
 #[cfg(test)]

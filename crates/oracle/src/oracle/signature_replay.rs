@@ -7,7 +7,6 @@ use super::{
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
     attack::{
@@ -20,7 +19,7 @@ use crate::{
         Judgement, first_exploit, first_violation,
         signatures::{SignedRun, any_signer, twice, unbound, uncovered, zero_signer},
     },
-    witness::{
+    proof::{
         Cause,
         Checked::{NotApplicable, Violated},
         Violation,
@@ -61,15 +60,15 @@ impl Oracle for SignatureReplay {
         }
     }
 
-    fn weigh(&self, _: &Violation, lab: &mut Lab<'_>) -> Option<Weight> {
+    fn prove(&self, _: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
         lab.focus()?;
         let scenario = lab.scenario()?;
         let found = first_violation([zero_signer, any_signer, misuse], |judge| judge(lab, &scenario));
-        let is_harmful = |it: &Judgement| matches!(it, Violated(witness) if witness.caveats.is_empty());
+        let is_harmful = |it: &Judgement| matches!(it, Violated(proof) if !proof.has_caveats());
         let funded = (lab.may_search && !is_harmful(&found)).then(|| with_funds(lab, &scenario)).flatten();
         let funded = funded.map_or(NotApplicable, |it| misuse(lab, &it));
         let judgement = if is_harmful(&funded) { funded } else { found.or_try(|| funded) };
-        lab.unfocus(judgement).weight(lab)
+        Some(lab.unfocus(judgement))
     }
 }
 

@@ -9,24 +9,23 @@
 
 use super::{
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     place::Sought,
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
-use crate::witness::{Cause, Evidence, Getter, Grounds, Overwriting, Place, PlaceKind, Replay, Violation};
+use crate::{
+    attack::Lab,
+    judge::Judgement,
+    proof::{Assumption, Cause, Checked::Violated, Grounds, Overwriting, Place, PlaceKind, Proof, Violation},
+};
 use alloy_primitives::Address;
 use bellwether_evm::{
     code::{OwnerKind, ProgramClaims, ProgramId, Programs, RawSlot, SlotOwner, Stage},
     evm::{Failure, FailureKind, Instruments, PlacedWrite, Snapshot},
 };
-use bellwether_source::{
-    compile::{Build, MemberWrite, NodeKind, Placements, RawAccess, SourceId, SourceRange},
-    project::Level,
-};
-use bellwether_world::input::InstanceId;
+use bellwether_source::compile::{Build, MemberWrite, NodeKind, Placements, RawAccess, SourceId, SourceRange};
 use revm::bytecode::opcode;
 use std::collections::BTreeSet;
 
@@ -84,19 +83,19 @@ impl Oracle for SlotCollision {
         }
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let shown = trial.shown(violation)?;
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
+        let shown = lab.shown(violation)?;
         let FailureKind::PlacedWrite(write) = shown.failure.kind else { return None };
-        let code = BuildCode { build: &trial.harness().build, programs: &trial.harness().programs };
+        let code = BuildCode { build: &lab.harness().build, programs: &lab.harness().programs };
         let Collision { rival, written } = code.collision(&shown.failure, &write, violation.place, &shown.before)?;
         let (before, after) = match write.is_transient {
             true => (write.before, write.after),
             false => (shown.before.slot(write.account, write.slot), shown.after.slot(write.account, write.slot)),
         };
-        // A write to a literal slot may be intended.
+
         let (source, span) = written;
         let is_named = code.build.source(source).ast.declared(span).is_some();
-        let most = if is_named { Level::Error } else { Level::Warning };
+
         let overwriting = Overwriting {
             variable: (rival.declaration, rival.part),
             written,
@@ -104,43 +103,8 @@ impl Oracle for SlotCollision {
             words: [before, after],
             preimages: shown.preimages,
         };
-        Some(Weight::at_most(most, Grounds::Overwrites(Box::new(overwriting))))
-    }
-
-    fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        if !matches!(violation.cause, Cause::Collision(..)) {
-            return Err("the declarations show it, and no call does");
-        }
-        let code = BuildCode { build: &replay.harness.build, programs: &replay.harness.programs };
-        let shown = replay.failures.iter().find_map(|failure| {
-            let FailureKind::PlacedWrite(write) = failure.kind else { return None };
-            let met = code.collision(failure, &write, violation.place, &replay.before)?;
-            let is_it = violation.cause == Cause::Collision(met.rival.declaration, met.written);
-            is_it.then_some((failure, write, met))
-        });
-        let (failure, write, Collision { rival, written }) = shown.ok_or("nothing is overwritten any more")?;
-        if write.is_transient {
-            return Err("the call reads neither of the two transient values, and ends with the same word either way");
-        }
-        if replay.is_deployment {
-            return Err("it happens while the contract is deployed, before anybody can ask for the variable");
-        }
-        let main = replay.harness.calls.main().address;
-        let others = replay.writes.iter().filter(|other| (other.address, other.slot) == (write.account, write.slot));
-        let is_this = |at: (ProgramId, u32)| at == (failure.program, failure.pc);
-        if write.account != main || others.clone().any(|other| !other.at.is_some_and(is_this)) {
-            return Err(
-                "the same call writes to the variable in another way as well, or the variable is one of another contract",
-            );
-        }
-        let names = [rival.declaration, written].map(|(source, span)| code.build.source(source).ast.declared(span));
-        let [Some((name, _)), own] = names else { return Err("the variable has no name") };
-        let getters = Getter::candidates(replay, InstanceId::MAIN, name, own.map(|(name, _)| name));
-        getters
-            .into_iter()
-            .find(|getter| replay.alters(getter))
-            .map(Evidence::Alters)
-            .ok_or("no function returns the variable that is overwritten")
+        let proof = Proof::of(Grounds::Overwrites(Box::new(overwriting)));
+        Some(Violated(proof.assuming((!is_named).then_some(Assumption::LiteralSlot))))
     }
 }
 

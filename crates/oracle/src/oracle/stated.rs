@@ -1,11 +1,11 @@
 //! The comparison that fails in a property, with its operands. Forge assertions revert with both values, and ds-test
 //! assertions log them. Any other comparison is read from its instruction.
 
-use super::{
-    interface::Trial,
-    place::{Located, MergedCode, TracedFrames},
+use super::place::{Located, MergedCode, TracedFrames};
+use crate::{
+    attack::Lab,
+    proof::{StatedComparison, StatedSides, operands::operands},
 };
-use crate::witness::{StatedComparison, StatedSides, operands::operands};
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{Log, keccak256};
 use bellwether_evm::{
@@ -35,20 +35,20 @@ const CHECKS: [&str; 3] = ["require", "assert", "assertTrue"];
 const MAX_LOGS: usize = 32;
 
 /// The comparison that fails in the last call, whose outcome is `ended`.
-pub(super) fn stated_comparison(trial: &mut Trial<'_>, ended: &Outcome) -> Option<StatedComparison> {
-    let last = trial.last.as_ref()?;
-    let property = trial.harness.definition(last.transaction.call)?;
-    let call = trial.harness.call(Action::Call(last.transaction), last.before.moment());
+pub(super) fn stated_comparison(lab: &mut Lab<'_>, ended: &Outcome) -> Option<StatedComparison> {
+    let last = lab.last.as_ref()?;
+    let property = lab.harness.definition(last.transaction.call)?;
+    let call = lab.harness.call(Action::Call(last.transaction), last.before.moment());
     let CallTarget::Account(account, _) = &call.target else { return None };
-    trial.runner.executor.set_detailed(true);
-    trial.runner.executor.execute(&last.before, &call);
-    trial.runner.executor.set_detailed(false);
-    let observation = trial.runner.executor.observation();
+    lab.runner.executor.set_detailed(true);
+    lab.runner.executor.execute(&last.before, &call);
+    lab.runner.executor.set_detailed(false);
+    let observation = lab.runner.executor.observation();
     let run = PropertyRun {
-        harness: trial.harness,
-        semantics: trial.harness.build.semantics(),
+        harness: lab.harness,
+        semantics: lab.harness.build.semantics(),
         observation,
-        traced: TracedFrames::of(trial.harness, observation),
+        traced: TracedFrames::of(lab.harness, observation),
         file: property.0,
     };
     let from_values = |(range, values)| StatedComparison { range, sides: StatedSides::Told(values), holds: false };

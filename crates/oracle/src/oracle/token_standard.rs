@@ -3,32 +3,30 @@
 use super::{
     entry::{entered, function_place},
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
+    attack::Lab,
     experiment::{Conformance, Effect, Intervention::Replace, Scenario},
     judge::{
+        Judgement,
         caveats::leaves_balances_to_mock,
         first_violation, judged,
         restrictions::{bypassed_lock, idle_pause},
         rounding::is_less_than_a_share,
     },
-    witness::{
+    proof::{
         Assumption, Cause,
         Checked::{Held, NotApplicable, Violated},
-        Violation, Witness,
+        Proof, Violation,
     },
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::code::Stage;
-use bellwether_source::{
-    project::Level,
-    spec::{FunctionRules, STANDARDS, Standard},
-};
+use bellwether_source::spec::{FunctionRules, STANDARDS, Standard};
 use bellwether_world::{
     harness::Harness,
     input::{CallId, CallTable, InstanceId, Transaction, Value},
@@ -71,14 +69,14 @@ impl Oracle for TokenStandard {
         }
     }
 
-    fn weigh(&self, _: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        trial.focus()?;
-        let last = trial.without_answers()?;
-        let (table, scenario) = (&trial.harness.calls, trial.scenario()?);
+    fn prove(&self, _: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
+        lab.focus()?;
+        let last = lab.without_answers()?;
+        let (table, scenario) = (&lab.harness.calls, lab.scenario()?);
         let rules = Vec::from_iter(rules_of(table, last.calls[0].call));
-        let conformance = first_violation(variants(trial, &rules, &last)?, |calls| {
-            judged(trial, |trial| {
-                let run = trial.runner.run(&trial.vary(&last, &[Replace(0, calls.clone())]))?;
+        let conformance = first_violation(variants(lab, &rules, &last)?, |calls| {
+            judged(lab, |lab| {
+                let run = lab.runner.run(&lab.vary(&last, &[Replace(0, calls.clone())]))?;
                 // A proxy that was upgraded to one of the fuzzer's accounts is no longer a token.
                 if run.calls.iter().any(|call| call.code != call.target && is_actor(call.code)) {
                     return None;
@@ -91,36 +89,36 @@ impl Oracle for TokenStandard {
                 {
                     return None;
                 }
-                let digest = trial.runner.last_digest();
+                let digest = lab.runner.last_digest();
                 let mut has_held = false;
                 let broken = rules.iter().find_map(|it| {
-                    let mut conformance = Conformance::new(&mut trial.runner, *it, run.last(), digest);
+                    let mut conformance = Conformance::new(&mut lab.runner, *it, run.last(), digest);
                     let broken = conformance.broken();
                     has_held |= conformance.has_held;
                     broken
                 });
                 let Some((rule, law, breach)) = broken else { return has_held.then_some(Held(())) };
-                if is_less_than_a_share(trial, &run) {
+                if is_less_than_a_share(lab, &run) {
                     return None;
                 }
                 if law.demands_success() || matches!(law.effect(), Some((Effect::Answer(_), _))) {
-                    trial.witness.assume(Assumption::RevertingSetup);
+                    lab.assume(Assumption::RevertingSetup);
                 }
-                if leaves_balances_to_mock(trial, &run) {
-                    trial.witness.assume(Assumption::MockBalances);
+                if leaves_balances_to_mock(lab, &run) {
+                    lab.assume(Assumption::MockBalances);
                 }
                 if rule.is_minor {
-                    trial.lower(Level::Information, "no tokens are at risk in this contract");
+                    lab.assume(Assumption::NoTokensAtRisk);
                 }
                 let (title, harm) = (&rule.title, &rule.harm);
-                let scenario = trial.vary(&scenario, &[Replace(scenario.last(), calls)]);
-                Some(Violated(Witness::new(scenario, law, title, breach, harm)))
+                let scenario = lab.vary(&scenario, &[Replace(scenario.last(), calls)]);
+                Some(Violated(Proof::new(scenario, law, title, breach, harm)))
             })
         });
         let is_action = table.function(last.calls[0].call).can_change_state();
         let judgement = conformance.or_try_if(is_action && names_function(&rules), || {
-            let Some(run) = trial.runner.run(&last) else { return NotApplicable };
-            match first_violation([bypassed_lock, idle_pause], |judge| judge(trial, &run)) {
+            let Some(run) = lab.runner.run(&last) else { return NotApplicable };
+            match first_violation([bypassed_lock, idle_pause], |judge| judge(lab, &run)) {
                 // Only a rule of the standard is evidence that the standard holds.
                 Held(()) => NotApplicable,
                 other => other,
@@ -131,7 +129,7 @@ impl Oracle for TokenStandard {
             Held(()) if !names_function(&rules) => NotApplicable,
             other => other,
         };
-        trial.unfocus(judgement).weight(trial)
+        Some(lab.unfocus(judgement))
     }
 }
 
@@ -162,21 +160,21 @@ fn names_function(rules: &[Rules]) -> bool {
 
 /// The variants to check: the call itself, the call with the arguments that the rules suggest, and a transfer or
 /// vault withdrawal after an approval.
-fn variants(trial: &mut Trial<'_>, rules: &[Rules], last: &Scenario) -> Option<Vec<Vec<Transaction>>> {
-    let (table, call) = (&trial.harness.calls, &last.calls[0]);
-    let run = trial.runner.run(last)?;
+fn variants(lab: &mut Lab<'_>, rules: &[Rules], last: &Scenario) -> Option<Vec<Vec<Transaction>>> {
+    let (table, call) = (&lab.harness.calls, &last.calls[0]);
+    let run = lab.runner.run(last)?;
     let mut all = vec![call.clone()];
     for (rules, arguments) in rules.iter().flat_map(|rules| rules.1.tries.iter().map(move |it| (*rules, it))) {
-        let changed = Conformance::new(&mut trial.runner, rules, run.last(), None).assigned(arguments);
+        let changed = Conformance::new(&mut lab.runner, rules, run.last(), None).assigned(arguments);
         all.extend(changed.filter(|it| !all.contains(it)));
     }
     let is_nft = table.instance(call.call.target).interface.by_signature("ownerOf(uint256)").is_some();
-    let token = trial.subject.address;
+    let token = lab.subject.address;
     // Another user makes the call, with an allowance that is large and finite.
     let by_spender = |owner: Address, call: &Transaction| {
         let sender = users().find(|user| *user != owner)?;
         let allowance = vec![sender.into(), (U256::ONE << 95_usize).into()];
-        let approval = trial.call_of((owner, token), "approve(address,uint256)", allowance)?;
+        let approval = lab.call_of((owner, token), "approve(address,uint256)", allowance)?;
         Some(vec![approval, Transaction { sender, ..call.clone() }])
     };
     let approved = all.iter().enumerate().filter_map(|(at, call)| match &call.arguments[..] {
@@ -185,8 +183,7 @@ fn variants(trial: &mut Trial<'_>, rules: &[Rules], last: &Scenario) -> Option<V
             if at == 0 && is_nft && is_actor(*from) =>
         {
             let spender = users().find(|user| !call.names(*user, table)).unwrap_or(call.sender);
-            let approval =
-                trial.call_of((*from, token), "approve(address,uint256)", vec![spender.into(), id.clone()])?;
+            let approval = lab.call_of((*from, token), "approve(address,uint256)", vec![spender.into(), id.clone()])?;
             Some(vec![approval, call.clone()])
         }
         [Value::Address(from), Value::Address(to), Value::Uint(value, _)]

@@ -4,18 +4,17 @@
 use super::{
     call_sites,
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
 use crate::{
-    judge::callee,
-    witness::{Evidence, Grounds, Replay, Violation},
+    attack::Lab,
+    judge::{Judgement, callee},
+    proof::{Assumption, Grounds, Violation},
 };
-use bellwether_evm::evm::{CallKind, FailureKind, Instruments, Status};
-use bellwether_source::project::Level;
+use bellwether_evm::evm::{FailureKind, Instruments, Status};
 use bellwether_world::world::attacker;
 
 const META: OracleMeta = oracle_meta!("unchecked-call", "Unchecked low-level call");
@@ -64,16 +63,11 @@ impl Oracle for UncheckedCall {
         }
     }
 
-    fn weigh(&self, violation: &Violation, trial: &mut Trial<'_>) -> Option<Weight> {
-        let attack = callee::ignores_recipient(trial, violation).conclude(trial)?;
-        let because = "Check the call's return value.";
-        Some(Weight::at_most(Level::Warning, Grounds::Always(because)).shown_by(attack))
-    }
-
-    fn evidence(&self, _: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        let refused =
-            |call: &&bellwether_evm::evm::CallNode| call.depth > 0 && !call.success && call.kind == CallKind::Call;
-        let call = replay.calls.iter().find(refused).ok_or("no call fails any more")?;
-        Ok(Evidence::Unnoticed(call.target))
+    fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
+        let grounds = Grounds::Always("Check the call's return value.");
+        Some(
+            callee::ignores_recipient(lab, violation)
+                .map_violation(|attack| lab.conclude(grounds).assuming(Assumption::IgnoredFailure).shown_by(attack)),
+        )
     }
 }

@@ -2,13 +2,16 @@
 
 use super::{
     execution::Execution,
-    interface::{Needs, Oracle, Trial},
+    interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
     violations::Violations,
-    weight::Weight,
 };
-use crate::witness::{Cause, Evidence, Getter, Place, Replay, StoredWord, Violation};
+use crate::{
+    attack::Lab,
+    judge::Judgement,
+    proof::{Cause, Checked::Violated, Grounds, Place, Proof, Violation},
+};
 use bellwether_evm::{
     code::{Part, Programs},
     evm::{SlotWrite, Snapshot, Status},
@@ -56,30 +59,8 @@ impl Oracle for UninitializedStorage {
         }
     }
 
-    fn weigh(&self, _: &Violation, _: &mut Trial<'_>) -> Option<Weight> {
-        Some(Weight::always(
-            "A local struct or array without a value points at storage slot 0. Declare it `memory`, or assign it first.",
-        ))
-    }
-
-    fn evidence(&self, violation: &Violation, replay: &Replay<'_>) -> Result<Evidence, &'static str> {
-        let harness = &replay.harness;
-        let overwrites = replay.writes.iter().filter_map(|write| {
-            let found = overwritten(&harness.build, &harness.programs, &replay.before, write);
-            let (_, part) = found.filter(|(place, _)| *place == violation.place)?;
-            Some((harness.calls.at(write.address)?, write, part))
-        });
-        let getter = overwrites.clone().filter(|_| !replay.is_deployment).find_map(|(instance, _, part)| {
-            Getter::candidates(replay, instance, &part.label, None).into_iter().find(|getter| replay.alters(getter))
-        });
-        let mut words = overwrites.map(|(instance, write, _)| {
-            Evidence::Stores(StoredWord {
-                instance,
-                slot: write.slot,
-                word: replay.after.slot(write.address, write.slot),
-            })
-        });
-        getter.map(Evidence::Alters).or_else(|| words.next()).ok_or("nothing is overwritten any more")
+    fn prove(&self, _: &Violation, _: &mut Lab<'_>) -> Option<Judgement> {
+        Some(Violated(Proof::of(Grounds::UninitializedPointer)))
     }
 }
 
@@ -89,7 +70,7 @@ fn is_affected(contract: &Contract) -> bool {
 }
 
 /// The location of a write through an uninitialised pointer, and the variable that it changes.
-fn overwritten(build: &Build, programs: &Programs, before: &Snapshot, write: &SlotWrite) -> Option<(Place, Part)> {
+pub fn overwritten(build: &Build, programs: &Programs, before: &Snapshot, write: &SlotWrite) -> Option<(Place, Part)> {
     // Hashed slots hold no variable of their own.
     let (program, pc) = write.at.filter(|_| write.slot.bit_len() <= 64)?;
     let program = Some(programs.get(program)).filter(|program| is_affected(build.contract(program.contract)))?;

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     judge::block,
-    witness::{Cause, Mover, Place, Violation},
+    proof::{Cause, Mover, Place, Violation},
 };
 use bellwether_source::compile::NodeKind;
 

@@ -10,7 +10,7 @@ use bellwether_evm::{
 };
 use bellwether_oracle::{
     oracle::arbitrary_write::proven,
-    witness::sentinel::{distance_from_sentinel, sentinel_near},
+    proof::sentinel::{distance_from_sentinel, sentinel_near},
 };
 
 /// The two words that decide whether an objective is reached.

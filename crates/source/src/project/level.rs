@@ -18,6 +18,13 @@ names! {
     }
 }
 
+impl Level {
+    /// Whether it is an error or a warning, which fail a run.
+    pub fn is_serious(self) -> bool {
+        self <= Self::Warning
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

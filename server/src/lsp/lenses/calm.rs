@@ -4,7 +4,7 @@
 use super::edits;
 use crate::lsp::project::{measured::Measured, results::Results};
 use bellwether_fuzzer::{ContractSurvey, FunctionSurvey, verdict::Verdict};
-use bellwether_oracle::witness::SkipKind;
+use bellwether_oracle::proof::SkipKind;
 use std::sync::Arc;
 
 pub(in crate::lsp) const PENDING: &str = "pending";

@@ -1,12 +1,13 @@
 //! Drafts and runs the generated tests of one build. A separate compiler is used, so that builds on save are not
 //! delayed.
 
-use bellwether_finding::{Finding, GeneratedTest, RegressionError, TestFiles, Verified, VerifyError};
+use bellwether_finding::Finding;
 use bellwether_fuzzer::shrunk;
 use bellwether_source::{
     compile::{Compiler, Timeouts, Toolchain, cache_folder},
     project::Project,
 };
+use bellwether_testgen::{GeneratedTest, RegressionError, TestFiles, Verified, VerifyError};
 use bellwether_world::input::Sequence;
 use parking_lot::Mutex;
 use std::{collections::HashMap, path::PathBuf, sync::Arc};

@@ -18,7 +18,7 @@ use crate::lsp::{
     view::View,
 };
 use bellwether_finding::Finding;
-use bellwether_oracle::witness::BaseRevision;
+use bellwether_oracle::proof::BaseRevision;
 use serde_json::{Value, json};
 use std::path::Path;
 use tower_lsp_server::ls_types::{
@@ -71,7 +71,7 @@ pub(crate) fn code_actions(
                 let diagnostics = shown(view, results, finding);
                 actions.extend(slot_actions::right_constant(view, finding));
                 let mut undeployed = upgrade_actions::nothing_deployed(view, results, finding);
-                actions.extend(undeployed.take_if(|_| finding.witness.base == Some(BaseRevision::Assumed)));
+                actions.extend(undeployed.take_if(|_| finding.proof.base == Some(BaseRevision::Assumed)));
                 actions.extend(generate_test(view, finding, &diagnostics));
                 actions.extend(ignore_finding(view, results, finding, &diagnostics));
                 actions.extend(generate_fuzz_test(view, finding, &diagnostics));

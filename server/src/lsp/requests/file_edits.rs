@@ -4,7 +4,7 @@ use crate::{
     lsp::{client::capabilities::Capabilities, documents::Documents},
     user_file,
 };
-use bellwether_finding::FileChange;
+use bellwether_testgen::FileChange;
 use ropey::Rope;
 use std::path::Path;
 use tower_lsp_server::ls_types::{

@@ -74,7 +74,7 @@ fn on_own_line(finding: &Finding, path: &Path) -> Option<(u32, Vec<String>)> {
         return None;
     }
     let build = &finding.harness.build;
-    let check = finding.failing_check().map(|(source, span)| (build.source(source), span));
+    let check = finding.failing_check.map(|(source, span)| (build.source(source), span));
     let check = check.filter(|(source, _)| source.path == path).map(|(source, span)| source.lines.line(span.end));
     let line = check.unwrap_or(finding.lines.end_line);
     // The compared values need no replay.

@@ -17,8 +17,8 @@ use crate::{
         view::View,
     },
 };
-use bellwether_finding::GeneratedTest;
 use bellwether_mutate::{self as mutate, Mutation, Options};
+use bellwether_testgen::GeneratedTest;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{path::Path, sync::Arc};

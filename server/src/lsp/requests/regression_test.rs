@@ -3,11 +3,12 @@
 
 use super::{file_edits, test_check::TestCheck};
 use crate::lsp::{client::command::SHOW_TEST, project::build::Compiled, view::View};
-use bellwether_finding::{
-    FileChange, Finding, GeneratedTest, RegressionError, RegressionTest, TestChange, TestFiles, Verified, VerifyError,
+use bellwether_finding::Finding;
+use bellwether_source::project::Project;
+use bellwether_testgen::{
+    FileChange, GeneratedTest, RegressionError, RegressionTest, TestChange, TestFiles, Verified, VerifyError,
     host_path, regression_path,
 };
-use bellwether_source::project::Project;
 use ropey::Rope;
 use serde_json::json;
 use std::{

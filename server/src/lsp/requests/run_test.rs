@@ -45,7 +45,7 @@ pub(crate) fn run_test(view: &View, RunTestParams { id }: &RunTestParams) -> Res
 
 fn sides(finding: &Finding) -> Option<Sides> {
     let [actual, expected] = &finding.comparison.values[..] else { return None };
-    let (source, check) = finding.failing_check().unwrap_or((finding.place().source, finding.span));
+    let (source, check) = finding.failing_check.unwrap_or((finding.place().source, finding.span));
     let is_assert_eq = || check.text(&finding.harness.build.source(source).text).contains("assertEq(");
     let is_equality = finding.comparison.operator.map_or_else(is_assert_eq, |it| it == "==");
     is_equality.then(|| Sides { actual: actual.value.clone(), expected: expected.value.clone() })

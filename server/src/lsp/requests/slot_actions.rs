@@ -2,7 +2,8 @@
 
 use super::quick_fix::quick_fix;
 use crate::lsp::view::View;
-use bellwether_finding::{Finding, LayoutChecks};
+use bellwether_finding::Finding;
+use bellwether_upgrade::LayoutChecks;
 use tower_lsp_server::ls_types::{CodeActionOrCommand, TextEdit};
 
 /// `None` for another finding, and if the constant was edited since.

@@ -3,7 +3,8 @@
 
 use super::file_edits;
 use crate::lsp::{client::outbox::Outgoing, project::build::Compiled, view::View};
-use bellwether_finding::{FileChange, Finding, GeneratedTest, TestFiles, Verified, VerifyError};
+use bellwether_finding::Finding;
+use bellwether_testgen::{FileChange, GeneratedTest, TestFiles, Verified, VerifyError};
 use std::sync::Arc;
 use tower_lsp_server::ls_types::MessageType;
 

@@ -2,8 +2,9 @@
 
 use super::world_actions::action;
 use crate::lsp::{project::results::Results, requests::file_edits, view::View};
-use bellwether_finding::{FileChange, Finding};
+use bellwether_finding::Finding;
 use bellwether_source::project::CONFIG_FILE;
+use bellwether_testgen::FileChange;
 use toml_edit::{DocumentMut, Table};
 use tower_lsp_server::ls_types::CodeActionOrCommand;
 
@@ -11,7 +12,7 @@ use tower_lsp_server::ls_types::CodeActionOrCommand;
 pub(super) fn nothing_deployed(view: &View, results: &Results, finding: &Finding) -> Option<CodeActionOrCommand> {
     let project = &results.compiled.as_ref()?.project;
     let path = project.root.join(CONFIG_FILE);
-    let applies = finding.witness.base.is_some() && project.config.upgrade_from.is_none();
+    let applies = finding.proof.base.is_some() && project.config.upgrade_from.is_none();
     if !applies || !view.capabilities.code_action_literals || path.is_symlink() {
         return None;
     }

@@ -3,11 +3,11 @@
 use super::{file_edits, record};
 use crate::lsp::{client::command::SHOW_TEST, lenses::head, project::results::Results, view::View};
 use bellwether_evm::code::Programs;
-use bellwether_finding::{FileChange, TestFiles, scaffold};
 use bellwether_source::{
     compile::{Build, ContractId, SourceRange},
     project::{CONFIG_FILE, Project},
 };
+use bellwether_testgen::{FileChange, TestFiles, scaffold};
 use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::Setup,

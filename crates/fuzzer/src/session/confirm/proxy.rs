@@ -2,28 +2,33 @@
 //! upgraded proxy reports everything, and its new deployment only information.
 
 use crate::session::model::Session;
-use bellwether_finding::{Finding, LayoutChecks, describe};
-use bellwether_oracle::oracle::{self, OracleSet, traits};
-use bellwether_source::project::{Config, Level};
+use bellwether_finding::{Confirmed, Discovery, describe};
+use bellwether_oracle::{
+    oracle::{self, OracleSet, traits},
+    proof::Assumption,
+};
+use bellwether_source::project::Config;
+use bellwether_upgrade::LayoutChecks;
 use std::sync::{Arc, Weak};
 
 impl Session {
     /// Whether a finding is left to the contract's new deployment, which gets it if the same calls show it there.
-    pub(super) fn leaves_to_new_deployment(&self, finding: &Finding) -> bool {
-        let violation = finding.violation;
-        let Some((fresh, sequence)) = self.harness.on_new_deployment(&finding.sequence) else { return false };
+    pub(super) fn leaves_to_new_deployment(&self, confirmed: &Confirmed, discovery: Discovery) -> bool {
+        let violation = confirmed.violation;
+        let Some((fresh, sequence)) = self.harness.on_new_deployment(&confirmed.sequence) else { return false };
         if traits(violation.oracle).needs_proxy || self.harness.is_successors_only_world() {
             return false;
         }
         let relatives = self.relatives.lock().values().flatten().filter_map(Weak::upgrade).collect::<Vec<Arc<Self>>>();
         let inferred = relatives.iter().find(|session| session.harness.contract == self.harness.contract);
         let inferred = inferred.filter(|session| Arc::ptr_eq(&session.harness.build, &self.harness.build));
-        let is_known = inferred.is_some_and(|session| session.findings.reports(&violation, finding.most));
-        if is_known || finding.level >= Level::Information {
+        let is_known = inferred.is_some_and(|session| session.findings.reports(&violation, confirmed.level()));
+        let level = self.level(&violation).max(confirmed.level());
+        if is_known || !level.is_serious() {
             return true;
         }
         let mut oracles = OracleSet::of(fresh, oracle::find(violation.oracle).into_iter()).under(&self.config());
-        let Ok(control) = describe(fresh, &mut oracles, sequence, violation, finding.level, finding.discovery) else {
+        let Ok(control) = describe(fresh, &mut oracles, sequence, violation, level, discovery) else {
             return false;
         };
         if let Some(inferred) = inferred {
@@ -32,15 +37,12 @@ impl Session {
         true
     }
 
-    /// Lowers a finding in a new deployment of a contract that only runs on its predecessor's storage.
-    pub(super) fn triage_successor(&self, finding: Finding, config: &Config) -> Finding {
+    /// What a finding assumes in a new deployment of a contract that only runs on its predecessor's storage.
+    pub(super) fn bare_successor(&self, config: &Config) -> Option<Assumption> {
         let harness = &self.harness;
-        if harness.proxied().is_some() || harness.has_fixed_setup() || finding.most >= Level::Information {
-            return finding;
+        if harness.proxied().is_some() || harness.has_fixed_setup() {
+            return None;
         }
-        match LayoutChecks::initializing_predecessor(&harness.build, harness.contract, config) {
-            Some(predecessor) => finding.of_bare_successor(&predecessor),
-            None => finding,
-        }
+        LayoutChecks::initializing_predecessor(&harness.build, harness.contract, config).map(Assumption::BareSuccessor)
     }
 }

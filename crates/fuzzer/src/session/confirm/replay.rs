@@ -12,7 +12,7 @@ use bellwether_fork::{
 };
 use bellwether_oracle::{
     oracle::{self, OracleSet, Violation},
-    witness::{Checked, Skip},
+    proof::{Checked, Skip},
 };
 use bellwether_world::{
     harness::Harness,
@@ -123,9 +123,15 @@ impl Session {
         let confirm = |oracles: &mut OracleSet, sequence: &Sequence, violations: &[Violation]| {
             let discovery =
                 old.finding.as_ref().map_or(Discovery { elapsed: None, ..saved.discovery }, |it| it.discovery);
-            let describe = |violation| self.describe(oracles, sequence.clone(), violation, discovery).ok();
+            let mut describe = |violation| self.describe(oracles, sequence.clone(), violation, discovery);
             match &old.finding {
-                Some(finding) => self.candidates(finding, violations).into_iter().find_map(describe),
+                Some(finding) => {
+                    self.candidates(finding, violations).into_iter().fold(Checked::Held(()), |so_far, violation| {
+                        so_far.or_try(|| {
+                            describe(violation).map_or_else(|unproven| unproven.as_checked(), Checked::Violated)
+                        })
+                    })
+                }
                 None => saved.identify(&harness.build, violations, describe),
             }
         };

@@ -1,7 +1,7 @@
 //! A contract that is fuzzed through a test's mock is not blamed for what the mock adds.
 
 use crate::session::sessions::{is_test_code, stands_in_for_base};
-use bellwether_finding::Finding;
+use bellwether_finding::Confirmed;
 use bellwether_oracle::oracle::traits;
 use bellwether_source::{
     compile::{Semantics, SourceId, SourceRange},
@@ -14,8 +14,8 @@ use std::collections::BTreeSet;
 /// Whether the finding's contract stands in for its base, and the finding may depend on the mock: it lies there, calls
 /// one of the mock's functions, or ends with a call that runs one, such as an empty hook. A token standard must hold in
 /// every state that the base's own code makes, so a `mint` that only calls `_mint` does not count against its findings.
-pub(super) fn needs_mock(finding: &Finding, products: &Products) -> bool {
-    let (harness, build) = (&finding.harness, &finding.harness.build);
+pub(super) fn needs_mock(confirmed: &Confirmed, products: &Products) -> bool {
+    let (harness, build) = (&confirmed.harness, &confirmed.harness.build);
     if !stands_in_for_base(harness, products) || harness.kind() != HarnessKind::Contract {
         return false;
     }
@@ -29,17 +29,17 @@ pub(super) fn needs_mock(finding: &Finding, products: &Products) -> bool {
         view.callees(view.semantics.at(function)).filter_map(|callee| callee.range()).any(is_added)
     };
     let mut called =
-        Vec::from_iter(finding.sequence.transactions.iter().filter_map(|call| harness.definition(call.call)));
-    if traits(finding.violation.oracle).checks_conformance {
+        Vec::from_iter(confirmed.sequence.transactions.iter().filter_map(|call| harness.definition(call.call)));
+    if traits(confirmed.violation.oracle).checks_conformance {
         called.retain(|function| {
             let reached = view.reachable([view.semantics.at(*function)]);
             reached.into_iter().any(|code| code.range().is_some_and(is_added) && may_write(&view.semantics, code))
         });
     }
-    let place = finding.violation.place;
+    let place = confirmed.violation.place;
     is_added((place.source, place.span))
         || called.into_iter().any(is_added)
-        || last_functions(finding).into_iter().any(|function| is_added(function) || calls_added(function))
+        || last_functions(confirmed).into_iter().any(|function| is_added(function) || calls_added(function))
 }
 
 /// Whether a function may write storage itself, apart from the functions that it calls.
@@ -49,9 +49,9 @@ fn may_write<'a>(semantics: &Semantics<'a>, function: Tree<'a>) -> bool {
 }
 
 /// The functions and modifiers that the finding's last step runs.
-fn last_functions(finding: &Finding) -> BTreeSet<SourceRange> {
-    let (harness, mut ranges) = (&finding.harness, BTreeSet::new());
-    harness.run(&mut harness.executor(), &finding.sequence, |step| {
+fn last_functions(confirmed: &Confirmed) -> BTreeSet<SourceRange> {
+    let (harness, mut ranges) = (&confirmed.harness, BTreeSet::new());
+    harness.run(&mut harness.executor(), &confirmed.sequence, |step| {
         for visit in step.executor.observation().blocks.iter().filter(|_| step.left == 0) {
             let program = harness.programs.get(visit.program);
             let instructions = program.instructions_of(program.block(visit.block));

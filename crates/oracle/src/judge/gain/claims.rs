@@ -17,7 +17,7 @@ use crate::{
         caveats::has_unseen_payment,
         judgement::{HELD, Judgement, judged},
     },
-    witness::{Checked::Violated, Culprit, Witness},
+    proof::{Checked::Violated, Culprit, Proof},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
@@ -70,7 +70,7 @@ fn check_endless_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Judgeme
     let title = "a claim can be repeated";
     let remedy = "Deduct the claim before paying it.";
     let culprit = claim.unreset_slot(lab);
-    Some(Violated(Witness { culprit, ..Witness::new(scenario.clone(), law, title, loss, remedy) }))
+    Some(Violated(Proof { culprit, ..Proof::new(scenario.clone(), law, title, loss, remedy) }))
 }
 
 /// Whether a user makes the same call to the subject twice in one block. All calls must be plain.
@@ -324,7 +324,7 @@ fn check_doubled_claim(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Judgeme
     );
     let title = "a claim can be repeated within one batch";
     let remedy = "Mark each entry as used before the next.";
-    Some(Violated(Witness::new(scenario.clone(), law, title, loss, remedy)))
+    Some(Violated(Proof::new(scenario.clone(), law, title, loss, remedy)))
 }
 
 /// The call with one entry in each array. `None` unless some array has duplicates, and none has different entries.
@@ -388,7 +388,7 @@ fn check_handover(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Judgement> {
     );
     let title = "a claim can be repeated from another account";
     let remedy = "Settle both accounts before their positions change.";
-    Some(Violated(Witness::new(scenario.clone(), law, title, loss, remedy).blaming(transfer_at)))
+    Some(Violated(Proof::new(scenario.clone(), law, title, loss, remedy).blaming(transfer_at)))
 }
 
 /// Whether the last three calls may be a claim, its sender's transfer and another account's claim, all in one block.

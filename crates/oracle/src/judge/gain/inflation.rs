@@ -11,7 +11,7 @@ use crate::{
     },
     experiment::{Asset, Intervention::Drop, Law, Scenario, Select, Term, magnitude},
     judge::judgement::{HELD, Judgement, judged},
-    witness::{Checked::Violated, Witness},
+    proof::{Checked::Violated, Proof},
 };
 use alloy_primitives::U256;
 use bellwether_world::input::{CallTable, FunctionKind, Transaction};
@@ -112,8 +112,8 @@ fn check_dilution(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Judgement> {
         lab.name(attacker),
         asset.text(lab.harness, attacker_paid)
     );
-    let witness = Witness::new(scenario.clone(), law, INFLATION, loss, VIRTUAL_SHARES);
-    Some(Violated(witness.blaming(first_deposit_at)))
+    let proof = Proof::new(scenario.clone(), law, INFLATION, loss, VIRTUAL_SHARES);
+    Some(Violated(proof.blaming(first_deposit_at)))
 }
 
 /// Whether the last three calls are a user's deposit, its donation, and another account's deposit without a slippage

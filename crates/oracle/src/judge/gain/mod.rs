@@ -32,9 +32,9 @@ use crate::{
         Intervention::{Drop, Replace},
         Law, Record, Run, Scenario, Select, Term, Transfer,
     },
-    witness::{
+    proof::{
         Checked::{NotApplicable, Violated},
-        Witness,
+        Proof,
     },
 };
 use alloy_primitives::{Address, U256};
@@ -82,8 +82,8 @@ fn judge_gain(lab: &mut Lab<'_>, scenario: &Scenario, found: &Gain) -> Judgement
     judged(lab, |lab| exploit(lab, scenario, found).map(Violated))
 }
 
-/// The witness of an exploit, if the attacker needs no help and a control traces the gain to the subject.
-fn exploit(lab: &mut Lab<'_>, scenario: &Scenario, found: &Gain) -> Option<Witness> {
+/// The proof of an exploit, if the attacker needs no help and a control traces the gain to the subject.
+fn exploit(lab: &mut Lab<'_>, scenario: &Scenario, found: &Gain) -> Option<Proof> {
     let attacker = scenario.calls.last()?.sender;
     let records = &found.run.records;
     let from = records
@@ -118,7 +118,7 @@ fn exploit(lab: &mut Lab<'_>, scenario: &Scenario, found: &Gain) -> Option<Witne
         found.asset.text(lab.harness, found.amount),
         lab.name(victim)
     );
-    Some(Witness::new(scenario.clone(), law, title, loss, remedy).blaming(fault).starting(from))
+    Some(Proof::new(scenario.clone(), law, title, loss, remedy).blaming(fault).starting(from))
 }
 
 /// Whether a call only prepares the attack: another account moves tokens, or the attacker approves them. The gain

@@ -8,16 +8,20 @@ use crate::{
         reentry::{on_balances, on_deposits},
     },
     experiment::{
-        Asset, Compared, Divergence, Experiment, Intervention::Replace, Observable, Relation, Run, Scenario, Transfer,
-        magnitude,
+        Asset, Compared, Divergence, Experiment,
+        Intervention::{self, Replace},
+        Observable, Relation, Run, Runner, Scenario, Transfer, magnitude,
     },
     judge::judgement::{Judgement, judged},
-    witness::{Counterfactual, Violation},
+    proof::{Assumption, Counterfactual, Violation},
 };
 use alloy_primitives::{Address, U256};
-use bellwether_evm::evm::selectors::{BALANCE_OF, TRANSFER, TRANSFER_FROM};
-use bellwether_source::project::Level;
+use bellwether_evm::evm::{
+    Snapshot,
+    selectors::{BALANCE_OF, TRANSFER, TRANSFER_FROM},
+};
 use bellwether_world::{
+    harness::Harness,
     input::{Callback, CallbackAction, Transaction},
     world::users,
 };
@@ -63,13 +67,10 @@ pub fn any_gain(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Vec<Trans
             is_cashed.then_some((proof, attack.calls))
         });
         if cashed.is_none() && uncashed.is_some() {
-            lab.lower(
-                Level::Information,
-                "no call turns the larger number into an asset, so it may be a debt or a count",
-            );
+            lab.assume(Assumption::UncashedGain);
         }
         let (proof, attack) = cashed.or(uncashed)?;
-        lab.prove(proof);
+        lab.record(proof);
         lower_if_victim_chose_attacker(lab, &attack);
         Some(Judgement::Violated(attack))
     })
@@ -77,8 +78,7 @@ pub fn any_gain(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Vec<Trans
 
 fn lower_if_victim_chose_attacker(lab: &mut Lab<'_>, attack: &[Transaction]) {
     if victim_chose_attacker(lab, attack) == Some(true) {
-        let reason = "the victim passes the attacker's contract as a dependency, and loses only what it sends";
-        lab.lower(Level::Information, reason);
+        lab.assume(Assumption::VictimChoseAttacker);
     }
 }
 
@@ -133,7 +133,7 @@ fn gains_ether(lab: &mut Lab<'_>, attack: Scenario, violation: &Violation) -> Op
             return None;
         }
     }
-    lab.prove(Counterfactual::new(FLATTENED, closest));
+    lab.record(Counterfactual::new(FLATTENED, closest));
     Some(Reentry { gain, attack: attack.calls })
 }
 
@@ -197,4 +197,17 @@ fn is_ahead(lab: &mut Lab<'_>, attack: &Scenario, violation: &Violation) -> Opti
         (is_loss, it.counterfactual.records.get(open).is_some_and(|record| !record.succeeded()))
     })?;
     Some((Counterfactual::new(FLATTENED, closest), !is_debt))
+}
+
+/// The storage that a call leaves only with its callback.
+pub fn without_callback(harness: &Harness, before: &Snapshot, call: &Transaction) -> Option<Counterfactual> {
+    let accepts = Callback { action: CallbackAction::Answer, ..*call.callback.as_deref()? };
+    let experiment = Experiment {
+        scenario: &Scenario::new(before.clone().into(), vec![call.clone()]),
+        interventions: &[Intervention::React(0, Some(accepts))],
+        observables: &[Observable::Storage],
+        relation: Relation::Equal,
+    };
+    let compared = experiment.run(&mut Runner::new(harness, harness.executor(), u64::MAX))?;
+    Some(Counterfactual::new("without the callback", compared))
 }

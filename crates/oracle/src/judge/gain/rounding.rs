@@ -13,7 +13,7 @@ use crate::{
         caveats::has_unseen_payment,
         judgement::{HELD, Judgement, judged},
     },
-    witness::{Checked::Violated, Witness},
+    proof::{Checked::Violated, Proof},
 };
 use bellwether_world::input::EnvStep;
 
@@ -61,8 +61,8 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
             lab.name(contract)
         );
         let law = Law::at_most(holding, Term::Number(held));
-        let witness = Witness::new(scenario.clone(), law, "a small withdrawal is free", loss, "Round the debit up.");
+        let proof = Proof::new(scenario.clone(), law, "a small withdrawal is free", loss, "Round the debit up.");
         lab.as_planned(scenario, |lab, it| lab.success(it, &[]).is_some())
-            .then(|| Violated(witness.starting(earlier.len())))
+            .then(|| Violated(proof.starting(earlier.len())))
     })
 }

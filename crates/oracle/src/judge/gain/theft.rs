@@ -21,10 +21,9 @@ use crate::{
         caveats,
         judgement::{Judgement, first_violation, judged},
     },
-    witness::{Counterfactual, Share, Violation},
+    proof::{Assumption, Counterfactual, Share, Violation},
 };
 use alloy_primitives::{Address, U256};
-use bellwether_source::project::Level;
 use bellwether_world::{
     input::{EnvStep, FunctionKind, Origin, Transaction},
     world::{ACTORS, is_actor, is_deployer},
@@ -90,26 +89,23 @@ impl Attack {
         let at_once = Delay(self.scenario.select(|_, _| true), EnvStep::default());
         let is_repeatable = matches!(share, Share::EachTime | Share::EachRound);
         if !is_repeatable && self.payout.gain(lab, &self.scenario, &[at_once]).is_none() {
-            lab.lower(Level::Warning, "it works only after a wait, so it may be the end of an auction or a forfeit");
+            lab.assume(Assumption::TheftAfterWait);
         }
         if self.takes_overpayment(lab) {
-            lab.lower(
-                Level::Information,
-                "it takes only ether that another call sent and did not use, as a router's refund does",
-            );
+            lab.assume(Assumption::Overpayment);
         }
         let richer = lab.vary(&self.scenario, &[Scale(Select::NotSentBy(attacker), Amounts::All, RICHER)]);
         let initializer = caveats::initializer(lab, &self.scenario, violation).filter(|_| {
             !self.gain.has_stake
                 && (!lab.shows(&richer, &[], violation) || caveats::initializer(lab, &richer, violation).is_some())
         });
-        lab.witness.initializer = initializer.as_ref().map(|initializer| initializer.call);
+        lab.draft.initializer = initializer.as_ref().map(|initializer| initializer.call);
         compared.divergences.retain(|divergence| match divergence {
             Divergence::Balance { asset: gained, .. } => *gained == asset,
             Divergence::Slot { account, .. } => Some(*account) == asset.token(),
             _ => false,
         });
-        lab.prove(Counterfactual::new("without the attacker's calls", compared));
+        lab.record(Counterfactual::new("without the attacker's calls", compared));
         let only_first = initializer.is_some();
         Some(Theft { token: asset.token(), taken: self.gain.amount, share, only_first, attack: self.scenario.calls })
     }
@@ -260,7 +256,7 @@ impl Attack {
         let all = shortfalls(lab, &self.scenario, self.first, &self.gain);
         let is_blocked = all.iter().any(|it| !is_deployer(it.depositor) && it.had == it.principal);
         if is_blocked {
-            lab.lower(Level::Warning, "a depositor can no longer withdraw in full, but the amount is bounded");
+            lab.assume(Assumption::BoundedTheft);
         }
         is_blocked
     }

@@ -3,7 +3,7 @@
 
 use crate::{
     attack::Lab,
-    witness::{Cause, Grounds, Violation},
+    proof::{Cause, Grounds, Violation},
 };
 use alloy_primitives::U256;
 use bellwether_evm::evm::{Call, CallTarget, Failure, FailureKind};

@@ -1,6 +1,6 @@
 //! Wraps in one expression may cancel each other: `a - b + c` is exact whenever its true value fits the type.
 
-use crate::witness::Place;
+use crate::proof::Place;
 use alloy_primitives::{U256, U512, aliases::I512};
 use bellwether_evm::evm::Wrap;
 use bellwether_source::compile::OperationKind;

@@ -2,7 +2,7 @@
 //! failure is located at the call site.
 
 use super::frame_position::Walker;
-use crate::witness::Place;
+use crate::proof::Place;
 use bellwether_evm::code::BlockId;
 use bellwether_source::compile::{Build, ContractKind, NodeKind, SourceRange, wrapped_file};
 use bellwether_syntax::Syntax;

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     oracle::execution::Execution,
-    witness::{Cause, Place},
+    proof::{Cause, Place},
 };
 use alloy_primitives::U256;
 use bellwether_evm::{

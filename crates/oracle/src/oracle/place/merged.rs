@@ -9,7 +9,7 @@ use super::{
     backtrace::{BacktraceStep, backtrace},
     syntax::function_around,
 };
-use crate::witness::Place;
+use crate::proof::Place;
 use bellwether_evm::{
     code::{BlockId, Program, ProgramId, Programs, Stage},
     evm::BlockVisit,

@@ -1,13 +1,8 @@
 use super::*;
 use crate::{
-    oracle::{
-        block_number::BlockNumber,
-        interface::{Needs, Trial},
-        meta::OracleMeta,
-        timestamp::Timestamp,
-        weight::Weight,
-    },
-    witness::{Cause, Evidence, Place, PlaceKind, Replay, Violation},
+    judge::Judgement,
+    oracle::{block_number::BlockNumber, interface::Needs, meta::OracleMeta, timestamp::Timestamp},
+    proof::{Cause, Checked::Violated, Grounds, Place, PlaceKind, Violation},
 };
 use alloy_json_abi::JsonAbi;
 use alloy_primitives::{Address, Bytes, U256};
@@ -51,12 +46,8 @@ impl Oracle for Judge {
         }
     }
 
-    fn weigh(&self, _: &Violation, _: &mut Trial<'_>) -> Option<Weight> {
-        Some(Weight::always("A test says so."))
-    }
-
-    fn evidence(&self, _: &Violation, _: &Replay<'_>) -> Result<Evidence, &'static str> {
-        Err("no test sees it")
+    fn prove(&self, _: &Violation, _: &mut Lab<'_>) -> Option<Judgement> {
+        Some(Violated(Proof::of(Grounds::Always("A test says so."))))
     }
 }
 

@@ -30,8 +30,8 @@ pub struct OldVersion {
     pub contract: ContractId,
     /// Its name in messages: `the last commit`, `VaultV1`.
     pub name: String,
-    /// Why the upgrade may never happen.
-    pub doubt: Option<&'static str>,
+    /// Whether only their names pair the two versions, so that the upgrade may never happen.
+    pub is_paired_by_name: bool,
     /// Whether the settings or the project's files show that anything is deployed.
     pub is_deployed: bool,
 }

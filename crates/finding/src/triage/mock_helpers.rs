@@ -1,0 +1,217 @@
+//! A helper is a function that a mock has and the real contract does not, such as `burn(from, amount)` without an allowance or
+//! `setPrice`. A failure that needs one says little about production code. Minting is exempt: it stands for buying tokens.
+
+use super::{
+    case::{Case, Suspicion},
+    confirmed::Confirmed,
+};
+use crate::story::format_call;
+use alloy_primitives::{Address, U256, keccak256};
+use bellwether_evm::evm::{Call, CallTarget, Executor, Snapshot, Status};
+use bellwether_oracle::{
+    oracle::{OracleSet, is_stated},
+    proof::Assumption,
+};
+use bellwether_source::{
+    compile::{ContractId, ContractKind},
+    names,
+    project::Products,
+};
+use bellwether_world::{
+    harness::{ExecutedStep, Harness, HarnessKind},
+    input::{InstanceId, Transaction, Value},
+};
+
+/// Functions that real tokens have, whether or not the project declares their interfaces.
+const STANDARD: &str = "approve transfer transferFrom safeTransferFrom safeBatchTransferFrom setApprovalForAll permit burnFrom \
+    increaseAllowance decreaseAllowance deposit withdraw redeem";
+
+/// A finding of a production contract calls helpers. The author's own checks must hold for any price, so for them only
+/// a seizure counts.
+pub(super) fn called(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> {
+    let Confirmed { harness, sequence, violation, proof } = &case.confirmed;
+    if !proof.level().is_serious() || is_mock(harness, &oracles.products, harness.contract) {
+        return None;
+    }
+    let MockCalls { seizing, mut steering } = MockCalls::of(&case.confirmed, &oracles.products);
+    if is_stated(violation.oracle) {
+        steering.clear();
+    }
+    let assumption = match seizing.first() {
+        Some(at) => Assumption::MockSeizure(harness.calls.function(sequence.transactions[*at].call).name.clone()),
+        None => Assumption::MockHelper(format_call(harness, &sequence.transactions[*steering.first()?])),
+    };
+    case.suspect(&[seizing, steering].concat(), assumption)
+}
+
+/// The sender of the last call runs only mocks, as when it mints a mock vault's shares and redeems them. The fault is then
+/// the mocks', unless the author's own check fails.
+pub(super) fn only_mocks_run(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> {
+    let Confirmed { harness, sequence, violation, proof } = &case.confirmed;
+    let products = &oracles.products;
+    if !proof.level().is_serious() || is_stated(violation.oracle) || is_mock(harness, products, harness.contract) {
+        return None;
+    }
+    let is_mocked =
+        |instance: InstanceId| harness.contract_of(instance).is_some_and(|id| is_mock(harness, products, id));
+    let last = sequence.transactions.last().filter(|last| is_mocked(last.call.target))?;
+    let has_mock = |account: Address| harness.calls.at(account).is_some_and(is_mocked);
+    let mut own_steps = case.transactions().iter().filter(|step| step.call.sender == last.sender);
+    own_steps
+        .all(|step| step.nodes.iter().all(|node| has_mock(node.code) || !step.after.has_code(node.code)))
+        .then(|| Suspicion { assumption: Assumption::MockBalances, controls: Vec::new() })
+}
+
+fn is_mock(harness: &Harness, products: &Products, contract: ContractId) -> bool {
+    let (file, name) = harness.build.qualified_name(contract);
+    products.support(file, name).is_some()
+}
+
+/// The calls of mocks' helpers in a finding, as indices into its transactions.
+#[derive(Debug, Default)]
+struct MockCalls {
+    /// Calls that take or approve the tokens of an account other than the sender.
+    seizing: Vec<usize>,
+    /// Other helper calls, except mints.
+    steering: Vec<usize>,
+}
+
+impl MockCalls {
+    /// Finds the helper calls by replaying a finding.
+    fn of(confirmed: &Confirmed, products: &Products) -> Self {
+        let (harness, transactions) = (&*confirmed.harness, &confirmed.sequence.transactions);
+        let mut found = Self::default();
+        if !transactions.iter().any(|call| mock_function(harness, products, call).is_some()) {
+            return found;
+        }
+        let mut reader = harness.executor();
+        harness.run(&mut harness.executor(), &confirmed.sequence, |step| {
+            let Some(index) = transactions.len().checked_sub(step.left + 1) else { return };
+            let call = &transactions[index];
+            match mock_function(harness, products, call) {
+                _ if step.outcome.status != Status::Success => {}
+                Some(MockFunction::Helper) => found.add(harness, &mut reader, step, (index, call)),
+                Some(MockFunction::Imitation) if spends_without_allowance(harness, &mut reader, step, call) => {
+                    found.seizing.push(index);
+                }
+                _ => {}
+            }
+        });
+        found
+    }
+
+    fn add(
+        &mut self,
+        harness: &Harness,
+        reader: &mut Executor,
+        step: &ExecutedStep<'_>,
+        (index, call): (usize, &Transaction),
+    ) {
+        let token = call.at.unwrap_or(harness.calls.instance(call.call.target).address);
+        let address = |value: &Value| if let Value::Address(address) = value { Some(*address) } else { None };
+        let accounts: Vec<Address> = call.arguments.iter().filter_map(address).chain([call.sender]).collect();
+        let mut change = |signature: &str, accounts: &[Address]| {
+            let [before, after] =
+                [step.before, step.after].map(|state| read(reader, state, token, signature, accounts));
+            after.cmp(&before)
+        };
+        let balances: Vec<_> =
+            accounts.iter().map(|account| (*account, change("balanceOf(address)", &[*account]))).collect();
+        let approves = accounts[0] != call.sender && change("allowance(address,address)", &accounts[..2]).is_gt();
+        if approves || balances.iter().any(|(account, change)| *account != call.sender && change.is_lt()) {
+            self.seizing.push(index);
+        } else if balances.iter().all(|(_, change)| change.is_eq())
+            && !names::MINTS.is_in(&harness.calls.function(call.call).name)
+        {
+            // A helper that calls other contracts acts as a user, such as a borrower with a callback.
+            let blocks = &step.executor.observation().blocks;
+            if blocks.iter().all(|visit| visit.program == blocks[0].program) {
+                self.steering.push(index);
+            }
+        }
+    }
+}
+
+/// Whether a call lowers the balance of an account in its arguments, which has given the sender no allowance.
+fn spends_without_allowance(
+    harness: &Harness,
+    reader: &mut Executor,
+    step: &ExecutedStep<'_>,
+    call: &Transaction,
+) -> bool {
+    let token = call.at.unwrap_or(harness.calls.instance(call.call.target).address);
+    let mut others = call.arguments.iter().filter_map(Value::as_address).filter(|account| *account != call.sender);
+    others.any(|account| {
+        let [before, after] =
+            [step.before, step.after].map(|state| read(reader, state, token, "balanceOf(address)", &[account]));
+        let allowance = read(reader, step.before, token, "allowance(address,address)", &[account, call.sender]);
+        after < before && allowance == Some(U256::ZERO)
+    })
+}
+
+/// A function that a mock dependency declares itself.
+#[derive(Clone, Copy)]
+enum MockFunction {
+    /// No production contract or interface has it.
+    Helper,
+    /// Real tokens have it too, but the mock may leave out their checks.
+    Imitation,
+}
+
+fn mock_function(harness: &Harness, products: &Products, call: &Transaction) -> Option<MockFunction> {
+    let (build, function) = (&harness.build, harness.calls.function(call.call));
+    let is_in_interface = |id: ContractId| {
+        let contract = build.contract(id);
+        let mut declared = contract.abi.function(&function.name).into_iter().flatten();
+        contract.kind == ContractKind::Interface
+            && !is_mock(harness, products, id)
+            && declared.any(|it| Some(it.selector().0) == function.selector)
+    };
+    let Some(callee) = harness.contract_of(call.call.target).filter(|_| call.call.target != InstanceId::MAIN) else {
+        // The built-in feed's price setter. A stub cannot match, since its signatures end with return types.
+        let sets_price = call.call.target != InstanceId::MAIN && function.signature == "setPrice(uint48)";
+        return sets_price.then_some(MockFunction::Helper);
+    };
+    let is_declared_by_mock = || {
+        harness.definition(call.call).is_some_and(|(source, span)| {
+            let source = build.source(source);
+            products.support(&source.name, source.ast.contract_at(span).map_or("", |node| &node.name)).is_some()
+        })
+    };
+    let is_of_mock = is_mock(harness, products, callee)
+        && function.selector.is_some()
+        && HarnessKind::of(build, callee) == HarnessKind::Contract
+        && is_declared_by_mock();
+    if !is_of_mock {
+        return None;
+    }
+    if STANDARD.split(' ').any(|name| name == function.name) {
+        return Some(MockFunction::Imitation);
+    }
+    (!build.contract_ids().any(is_in_interface)).then_some(MockFunction::Helper)
+}
+
+/// The number that a token's view function returns.
+fn read(
+    executor: &mut Executor,
+    state: &Snapshot,
+    token: Address,
+    signature: &str,
+    accounts: &[Address],
+) -> Option<U256> {
+    let mut data = keccak256(signature)[..4].to_vec();
+    data.extend(accounts.iter().flat_map(|account| account.into_word().0));
+    let target = CallTarget::Account(token, data.into());
+    let outcome = executor.execute(
+        state,
+        &Call {
+            sender: Address::ZERO,
+            target,
+            value: U256::ZERO,
+            moment: state.moment(),
+            gas_limit: None,
+            scripted: None,
+        },
+    );
+    outcome.output.get(..32).filter(|_| outcome.status == Status::Success).map(U256::from_be_slice)
+}

@@ -1,0 +1,21 @@
+//! Triage decides whether a candidate is a finding, and under which assumptions. It replays the sequence from a clean world, has
+//! the oracle prove it, and then tries controls that need fewer assumptions. It makes no words.
+
+mod attack;
+mod case;
+mod confirmed;
+mod controls;
+mod deployers;
+mod implementation;
+mod initializer;
+mod mock_helpers;
+mod proxy;
+mod roles;
+mod test_steps;
+mod variation;
+mod wallet;
+mod wrapper;
+
+pub use attack::triage;
+pub use confirmed::{Confirmed, Unproven};
+pub use test_steps::{can_send, is_possible_step};

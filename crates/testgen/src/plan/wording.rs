@@ -1,0 +1,204 @@
+//! The name of a finding's test, the rule in its comment, and the message with which it fails.
+
+use crate::{law::compares_blocks, spelling::variable_name};
+use bellwether_finding::{Finding, failed_clause};
+use bellwether_oracle::{
+    experiment::{Effect, Law},
+    oracle::{Cause, TOKENS_TAKEN, is_attack, traits},
+    proof::ProxyFault,
+};
+use bellwether_source::spec::{Annotation, Expression, Kind, RevertKeyword};
+use bellwether_world::{harness::Harness, input::Sequence};
+use heck::ToUpperCamelCase;
+
+/// The longest clause that a message repeats, in bytes.
+const MAX_CLAUSE: usize = 80;
+/// The longest rule that fits into a line of a comment.
+const MAX_QUOTE: usize = 99;
+/// The room for text in a line of a function's comment.
+const COMMENT_WIDTH: usize = 112;
+/// The longest name of what a test expects.
+const MAX_EXPECTATION: usize = 48;
+
+/// `test_`, the function of the last call, and what it is expected to do.
+pub(super) fn name(finding: &Finding, (harness, sequence): (&Harness, &Sequence), law: &Law) -> String {
+    let function = sequence.last_call().map_or("constructor", |call| &harness.calls.function(call.call).name);
+    if !finding.proof.moved().is_empty() {
+        return "test_upgrade_keepsStorageLayout".to_owned();
+    }
+    let expectation = of_annotation(finding).unwrap_or_else(|| expectation(finding, law));
+    let function = function
+        .strip_prefix("test")
+        .or_else(|| function.strip_prefix("exposed"))
+        .map_or(function, |it| it.trim_start_matches('_'));
+    format!("test_{function}_{expectation}")
+}
+
+fn expectation(finding: &Finding, law: &Law) -> String {
+    let (oracle, traits) = (finding.violation.oracle, traits(finding.violation.oracle));
+    let has_own_rule = traits.user_check.is_some() || traits.checks_conformance || traits.only_reverts;
+    if let Some(expectation) = traits.expectation.filter(|_| has_own_rule) {
+        return expectation.to_owned();
+    }
+    match finding.proof.proxy_fault() {
+        Some(ProxyFault::Lost { actual, .. }) if actual.succeeded() => return "isUnchangedByUpgrade".to_owned(),
+        Some(ProxyFault::Lost { .. } | ProxyFault::RefusedMigration) => return "worksAfterUpgrade".to_owned(),
+        _ => {}
+    }
+    let is_judged = finding.proof.law.is_some();
+    let observed = match law.effect() {
+        Some((Effect::Success, false)) if is_judged && is_attack(oracle) => Some("revertsForAttacker"),
+        Some((Effect::Success, false)) => Some("reverts"),
+        Some((Effect::Success, true)) if is_judged => Some("succeeds"),
+        Some((Effect::FailedCheck(_), _)) => Some("doesNotPanic"),
+        _ if compares_blocks(law) => Some("ignoresBlock"),
+        _ if finding.violation.cause == Cause::Other(TOKENS_TAKEN) => Some("noTokenTheft"),
+        _ => traits.expectation,
+    };
+    observed.map_or_else(|| format!("no{}", oracle.to_upper_camel_case()), str::to_owned)
+}
+
+/// The label of the broken annotation, or its false clause in words.
+fn of_annotation(finding: &Finding) -> Option<String> {
+    let broken = finding.proof.annotation()?;
+    let annotation = broken.written(&finding.harness)?;
+    let label = annotation.message.as_deref().filter(|label| label.is_ascii()).map(variable_name);
+    let words = match annotation.kind {
+        Kind::Outcome(..) => Some(if broken.has_reverted { "succeeds" } else { "reverts" }.to_owned()),
+        _ => clause_name(&failed_clause(broken, &finding.harness)?.1),
+    };
+    label.into_iter().chain(words).find(|name| (1..=MAX_EXPECTATION).contains(&name.len()))
+}
+
+/// `claimedIsAtMostAmount` for `grants[user].claimed <= grants[user].amount`.
+fn clause_name(clause: &Expression) -> Option<String> {
+    let words = match (clause, clause.comparison()) {
+        (_, Some((operator, [left, right]))) => comparison_words(operator, left, right)?,
+        (Expression::Unary("!", condition), _) => format!("{} is false", noun(condition)?),
+        _ => format!("{} is true", noun(clause)?),
+    };
+    Some(variable_name(&words))
+}
+
+fn comparison_words(operator: &str, left: &Expression, right: &Expression) -> Option<String> {
+    let is_zero = matches!(right, Expression::Literal(number) if number == "0");
+    let is_own_past = matches!(right, Expression::Old(past) if **past == *left);
+    let relation = match operator {
+        "==" if is_zero => "is zero",
+        ">" if is_zero => "is positive",
+        "!=" if is_zero => "is not zero",
+        "==" if is_own_past => "is unchanged",
+        ">=" if is_own_past => "does not fall",
+        "<=" if is_own_past => "does not rise",
+        "==" => "equals",
+        "!=" => "differs from",
+        "<=" => "is at most",
+        ">=" => "is at least",
+        "<" => "is below",
+        _ => "is above",
+    };
+    let is_complete =
+        is_zero && matches!(operator, "==" | ">" | "!=") || is_own_past && matches!(operator, "==" | ">=" | "<=");
+    Some(match (noun(left), noun(right)) {
+        (Some(left), _) if is_complete => format!("{left} {relation}"),
+        (Some(left), Some(right)) => format!("{left} {relation} {right}"),
+        (left, right) if matches!(operator, "==" | "!=") => format!("keeps {} consistent", left.or(right)?),
+        (left, right) => format!("keeps {} in bounds", left.or(right)?),
+    })
+}
+
+/// The words for a value, with spaces between them; `None` for a calculation or a number.
+fn noun(value: &Expression) -> Option<String> {
+    match value {
+        Expression::Name(name) => Some(name.clone()),
+        Expression::Member(base, member) if member == "length" => Some(format!("{} length", noun(base)?)),
+        Expression::Member(_, member) => Some(member.clone()),
+        Expression::Index(parts) => noun(&parts[0]),
+        Expression::Old(past) => Some(format!("old {}", noun(past)?)),
+        Expression::Call(callee, arguments) => match value.summed() {
+            Some(summed) => Some(format!("sum of {}", noun(summed)?)),
+            None if callee.is_conversion() => noun(arguments.first()?),
+            None => noun(callee),
+        },
+        _ => None,
+    }
+}
+
+/// The lines of a test's comment that quote the broken annotation. Of a long one, they quote the false clause.
+pub(super) fn rule_lines(finding: &Finding) -> Option<Vec<String>> {
+    let broken = finding.proof.annotation()?;
+    let kind = &broken.written(&finding.harness)?.kind;
+    let whole = kind.condition()?.to_string();
+    let rule = match kind {
+        Kind::Outcome(RevertKeyword::SucceedsIf, _) => format!("the call succeeds if `{whole}`"),
+        Kind::Outcome(RevertKeyword::RevertsIf, _) => format!("the call reverts if `{whole}`"),
+        Kind::Outcome(RevertKeyword::RevertsIff, _) => format!("the call reverts exactly if `{whole}`"),
+        _ if whole.len() <= MAX_QUOTE => format!("`{whole}`"),
+        _ => format!("`{}`", failed_clause(broken, &finding.harness)?.1),
+    };
+    Some(comment_lines(&format!("The rule: {rule}.")))
+}
+
+/// Breaks a text between words, so that each line fits into the comment of a function.
+fn comment_lines(text: &str) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    for word in text.split(' ') {
+        match lines.last_mut() {
+            Some(line) if line.len() + 1 + word.len() <= COMMENT_WIDTH => *line += &format!(" {word}"),
+            _ => lines.push(word.to_owned()),
+        }
+    }
+    lines
+}
+
+/// The false clause of an annotation without a label, or else the finding's title.
+pub(crate) fn failure_message(finding: &Finding) -> String {
+    let broken = finding.proof.annotation().filter(|_| stated_rule(finding).is_some_and(|it| it.message.is_none()));
+    let Some((_, clause)) = broken.and_then(|broken| failed_clause(broken, &finding.harness)) else {
+        return finding.what.clone();
+    };
+    let mut forms = [Some(clause.to_string()), abridged(&clause)].into_iter().flatten();
+    forms.find(|form| form.len() <= MAX_CLAUSE).map_or_else(|| finding.what.clone(), |form| format!("expected {form}"))
+}
+
+/// `claimed <= amount` for `grants[user].claimed <= grants[user].amount`.
+fn abridged(clause: &Expression) -> Option<String> {
+    let (operator, [left, right]) = clause.comparison()?;
+    Some(format!("{} {operator} {}", noun(left)?, noun(right)?))
+}
+
+/// The broken annotation, if its condition is what has to be true.
+fn stated_rule(finding: &Finding) -> Option<&Annotation> {
+    let annotation = finding.proof.annotation()?.written(&finding.harness)?;
+    (!matches!(annotation.kind, Kind::Outcome(..))).then_some(annotation)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use bellwether_source::spec::parse_expression;
+
+    #[test]
+    fn a_long_rule_is_quoted_whole() {
+        let rule = ["balances[account] <= totalSupply"; 9].join(" && ");
+        let lines = comment_lines(&rule);
+        assert!(lines.len() == 3 && lines.iter().all(|line| line.len() <= COMMENT_WIDTH), "{lines:?}");
+        assert_eq!(lines.join(" "), rule);
+    }
+
+    #[test]
+    fn a_clause_is_named_in_words() {
+        let cases = [
+            ("grants[user].claimed <= grants[user].amount", Some("claimedIsAtMostAmount")),
+            ("sum(balances) == totalSupply()", Some("sumOfBalancesEqualsTotalSupply")),
+            ("$result > 0", Some("resultIsPositive")),
+            ("nonces[user] >= old(nonces[user])", Some("noncesDoesNotFall")),
+            ("queue.length < 10", Some("keepsQueueLengthInBounds")),
+            ("!paused", Some("pausedIsFalse")),
+            ("a + b == c * 2", None),
+        ];
+        for (clause, name) in cases {
+            assert_eq!(clause_name(&parse_expression(clause).unwrap()).as_deref(), name);
+        }
+    }
+}

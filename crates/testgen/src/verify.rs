@@ -1,0 +1,315 @@
+//! Compiles a generated test and runs it as forge would, before it is written. A file that does not compile breaks the user's whole
+//! `forge test`, and a test that passes with the bug present hides it.
+
+use super::{
+    check::MOVED_MESSAGE,
+    draft::OLDEST,
+    inheriting,
+    plan::{PIN_MESSAGE, calls, failure_message},
+    replay::Replayed,
+};
+use alloy_dyn_abi::{DynSolType, DynSolValue};
+use alloy_primitives::{Bytes, U256};
+use bellwether_evm::{
+    code::Programs,
+    evm::{
+        Artifacts, BuildArtifacts, Call, CallNode, CallTarget, DEFAULT_SENDER, Outcome, Status, TestResult,
+        selectors::{ERROR, PANIC},
+    },
+};
+use bellwether_finding::{Finding, ending};
+use bellwether_source::{
+    compile::{Build, Compiler, ContractId, Severity},
+    project::Project,
+};
+use bellwether_world::{
+    harness::{Harness, HarnessKind},
+    input::Sequence,
+    world::{ACTORS, Blueprint, World},
+};
+use std::{collections::BTreeMap, path::Path, sync::Arc};
+
+/// The message of an unmet `vm.expectRevert()`.
+const UNEXPECTED_SUCCESS: &str = "did not revert as expected";
+/// The message of one that meets another error.
+const OTHER_ERROR: &str = "!= expected error";
+
+/// The result of running a generated test that may be written.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Verified {
+    /// The test compiles, and fails because of the finding.
+    Red,
+    /// The test compiles and passes, as a test of the current behaviour must.
+    Green,
+    /// The test could not be run, for this reason.
+    NotRun(String),
+}
+
+/// Why a generated test must not be written.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("no test was written, because {}", self.reason())]
+#[non_exhaustive]
+pub enum VerifyError {
+    /// The test file or one of its imports has this compile error.
+    Compile(String),
+    /// The test passes.
+    Green,
+    /// The test fails with this result, which differs from the finding's.
+    OtherFailure(String),
+    /// A pinning test has this unexpected result on the current code.
+    NotPinned(String),
+}
+
+impl VerifyError {
+    /// What is wrong with the test, and the remedy.
+    pub fn reason(&self) -> String {
+        match self {
+            Self::Compile(error) => {
+                format!("the test file would not compile: {error}; fix that error, or move an existing test file away")
+            }
+            Self::Green => "it passes on the current code; use `bellwether replay` to check the finding".to_owned(),
+            Self::OtherFailure(ending) => {
+                format!("it fails for another reason ({ending}); use `bellwether replay` to check the finding")
+            }
+            Self::NotPinned(ending) => {
+                format!("on the current code it {ending}; write it by hand from the calls in the hover")
+            }
+        }
+    }
+}
+
+/// How a test ends in Bellwether's EVM.
+enum VerifiedEnd {
+    Passed,
+    /// With the selector of the test's last call, if that failed.
+    Failed(Outcome, Option<[u8; 4]>),
+    NotRun(String),
+}
+
+/// Compiles the `(path, text)` files, and runs the test function `name` of the first file.
+pub(super) fn verify(
+    finding: &Finding,
+    project: &Project,
+    compiler: &mut Compiler,
+    files: &[(&Path, &str)],
+    name: &str,
+) -> Result<Verified, VerifyError> {
+    let (harness, sequence) = calls(finding);
+    match compile_and_run((harness, &sequence), project, compiler, files, name)? {
+        VerifiedEnd::Passed => Err(VerifyError::Green),
+        VerifiedEnd::Failed(outcome, call) if is_the_finding(finding, &outcome, call) => Ok(Verified::Red),
+        VerifiedEnd::Failed(outcome, _) => Err(VerifyError::OtherFailure(ending(&finding.harness, &outcome))),
+        VerifiedEnd::NotRun(why) => Ok(Verified::NotRun(why)),
+    }
+}
+
+/// Compiles and runs a pinning test. It must pass if `is_current`, and otherwise fail at its own assertion.
+pub fn verify_pin(
+    calls: (&Harness, &Sequence),
+    project: &Project,
+    compiler: &mut Compiler,
+    file: (&Path, &str),
+    name: &str,
+    is_current: bool,
+) -> Result<Verified, VerifyError> {
+    let last = calls.1.transactions.last().and_then(|call| calls.0.calls.function(call.call).selector);
+    let is_own = |outcome: &Outcome, failed_call: Option<[u8; 4]>| {
+        [PIN_MESSAGE, UNEXPECTED_SUCCESS, OTHER_ERROR].iter().any(|message| has_message(outcome, message))
+            || last.is_some() && failed_call == last
+    };
+    match compile_and_run(calls, project, compiler, &[file], name)? {
+        VerifiedEnd::Passed if is_current => Ok(Verified::Green),
+        VerifiedEnd::Passed => Err(VerifyError::NotPinned("passes too".to_owned())),
+        VerifiedEnd::Failed(outcome, call) if !is_current && is_own(&outcome, call) => Ok(Verified::Red),
+        VerifiedEnd::Failed(outcome, _) => {
+            Err(VerifyError::NotPinned(format!("fails ({})", ending(calls.0, &outcome))))
+        }
+        VerifiedEnd::NotRun(why) => Ok(Verified::NotRun(why)),
+    }
+}
+
+fn compile_and_run(
+    (harness, sequence): (&Harness, &Sequence),
+    project: &Project,
+    compiler: &mut Compiler,
+    files: &[(&Path, &str)],
+    name: &str,
+) -> Result<VerifiedEnd, VerifyError> {
+    // `vm.getCode` reads the finding's build, except for code that must be linked to the libraries of this run.
+    let deployed = sequence.setup.deployments().filter_map(|deployment| harness.deployed_contract(deployment.instance));
+    let is_linked = |id: &ContractId| {
+        super::inheriting::parent(harness).is_none() && !harness.build.contract(*id).creation.links.is_empty()
+    };
+    let linked: Vec<ContractId> = deployed.filter(is_linked).collect();
+    let sources = linked.iter().map(|id| harness.build.source(harness.build.contract(*id).source));
+    let mut texts: BTreeMap<_, _> = sources.map(|source| (source.path.clone(), source.text.clone())).collect();
+    texts.extend(files.iter().map(|(path, text)| (path.to_path_buf(), Arc::from(*text))));
+    let path = files[0].0;
+    let build = Arc::new(compiler.build_texts(&settings(harness, project), &texts));
+    let is_test = |id: &ContractId| {
+        let contract = build.contract(*id);
+        build.source(contract.source).path == path && contract.is_deployable() && contract.abi.function(name).is_some()
+    };
+    let Some(test) = build.contract_ids().find(is_test) else { return not_compiled(&build, project) };
+    if build.was_stack_too_deep() && !harness.build.was_stack_too_deep() && !project.compiler.via_ir {
+        return Err(VerifyError::Compile(format!("{}: stack too deep as configured", project.relative(path))));
+    }
+    let linked = linked.iter().filter_map(|id| {
+        let (file, name) = harness.build.qualified_name(*id);
+        build.find_contract(file, name)
+    });
+    let blueprints: Vec<Blueprint> = std::iter::once(test).chain(linked).map(Blueprint::Contract).collect();
+    run(harness, &build, test, &blueprints, name)
+}
+
+/// The project with the compiler settings for the check.
+fn settings(harness: &Harness, project: &Project) -> Project {
+    let mut project = project.clone();
+    if project.compiler.via_ir {
+        // Via-IR takes minutes. The compiler falls back to it if the stack is too deep.
+        (project.compiler.via_ir, project.compiler.optimizer) = (false, Some(false));
+    }
+    if harness.compiled().solc < OLDEST && super::inheriting::parent(harness).is_none() {
+        (project.compiler.solc, project.compiler.listed) = (None, Vec::new());
+    }
+    project
+}
+
+fn not_compiled(build: &Build, project: &Project) -> Result<VerifiedEnd, VerifyError> {
+    let error = build.diagnostics.iter().find(|diagnostic| diagnostic.severity == Severity::Error);
+    let Some(error) = error else { return Ok(VerifiedEnd::NotRun("its compiler is not installed".to_owned())) };
+    Err(VerifyError::Compile(format!("{}: {}", project.relative(&error.file), error.message)))
+}
+
+/// Deploys the test contract, calls `setUp()`, then the test.
+fn run(
+    harness: &Harness,
+    build: &Arc<Build>,
+    test: ContractId,
+    blueprints: &[Blueprint],
+    name: &str,
+) -> Result<VerifiedEnd, VerifyError> {
+    let programs = Arc::new(Programs::of(build));
+    let mut chain = build.tools().chain.clone();
+    chain.fork = harness.world.genesis.chain().and_then(|it| it.fork.clone());
+    let world = World::of_tests_on(&chain, build, &programs, blueprints, build.test_config);
+    let world = world.map_err(|error| VerifyError::OtherFailure(error.to_string()))?;
+    let mut executor = world.executor(&programs);
+    executor.set_detailed(true);
+    let unlinked = || Arc::new(BuildArtifacts { build: harness.build.clone(), libraries: BTreeMap::new() });
+    let of_finding = harness.world.artifacts.clone().unwrap_or_else(unlinked);
+    executor.set_artifacts(Some(Arc::new(EitherBuild(world.artifacts.clone().unwrap_or_else(unlinked), of_finding))));
+    // Forge does not fund the fuzzer's accounts.
+    let mut state =
+        ACTORS.iter().fold(world.genesis.clone(), |state, actor| state.with_balance(actor.address, U256::ZERO));
+    let functions = ["setUp", name].into_iter().filter_map(|name| build.contract(test).abi.function(name)?.first());
+    let address = state.test_address();
+    let calls = functions.map(|function| CallTarget::Account(address, function.selector().0.into()));
+    for target in std::iter::once(CallTarget::Create(address, world.creations[0].clone())).chain(calls) {
+        let call = Call {
+            sender: DEFAULT_SENDER,
+            target,
+            value: U256::ZERO,
+            moment: state.moment(),
+            gas_limit: None,
+            scripted: None,
+        };
+        let outcome = executor.execute(&state, &call);
+        state = executor.commit();
+        match TestResult::of(&outcome, executor.observation(), state.has_failed()) {
+            TestResult::Passed => {}
+            TestResult::NotRun(why) if outcome.is_void() => return Ok(VerifiedEnd::NotRun(why)),
+            TestResult::NeedsCheatcode(name) => {
+                return Ok(VerifiedEnd::NotRun(format!("it compiles, but needs `vm.{name}`, which only forge has")));
+            }
+            TestResult::Failed | TestResult::Rejected | TestResult::NotRun(_) => {
+                let last = executor.observation().calls.nodes().iter().rfind(|call| call.depth == 1);
+                return Ok(VerifiedEnd::Failed(
+                    outcome,
+                    last.filter(|call| !call.success).and_then(CallNode::selector),
+                ));
+            }
+        }
+    }
+    Ok(VerifiedEnd::Passed)
+}
+
+/// Whether a test reverts with a message, or logs it as the assertions of ds-test do.
+fn has_message(outcome: &Outcome, message: &str) -> bool {
+    let mut texts = std::iter::once(&outcome.output).chain(outcome.logs.iter().map(|log| &log.data.data));
+    texts.any(|text| String::from_utf8_lossy(text).contains(message))
+}
+
+/// Whether a test fails at its assertion, or as the last call of the finding does.
+fn is_the_finding(finding: &Finding, outcome: &Outcome, failed_call: Option<[u8; 4]>) -> bool {
+    // What these laws are given makes the last call fail, which succeeds in the finding.
+    if finding.proof.law.as_ref().is_some_and(|law| !law.given.is_empty()) && outcome.status != Status::Success {
+        let last = finding
+            .sequence
+            .transactions
+            .last()
+            .and_then(|transaction| finding.harness.calls.function(transaction.call).selector);
+        if last.is_some() && last == failed_call {
+            return true;
+        }
+    }
+    let ends_alike = |replay: Replayed<'_>| {
+        let expected = &replay.last.outcome;
+        let is_test = replay.last.harness.kind() == HarnessKind::Test;
+        (expected.status == Status::Success) == (outcome.status == Status::Success)
+            && reason(&expected.output, is_test) == reason(&outcome.output, is_test)
+    };
+    [&*finding.what, &failure_message(finding), UNEXPECTED_SUCCESS, MOVED_MESSAGE]
+        .iter()
+        .any(|message| has_message(outcome, message))
+        || Replayed::of(&finding.harness, None, &inheriting::sequence(finding)).is_some_and(ends_alike)
+}
+
+/// The part of revert data that does not depend on the build: a panic's code, a message, or else the selector. The message of a
+/// test's assertion may hold addresses or gas, so its numbers are left out.
+fn reason(data: &[u8], is_test: bool) -> Vec<u8> {
+    let Some((selector, arguments)) = data.split_first_chunk::<4>() else { return Vec::new() };
+    match (*selector, DynSolType::String.abi_decode(arguments)) {
+        (_, Ok(DynSolValue::String(message))) if is_test => {
+            let words = message.split(|it: char| !it.is_alphanumeric());
+            let words = words.filter(|word| !word.starts_with(|it: char| it.is_ascii_digit()));
+            selector.iter().copied().chain(words.flat_map(str::bytes)).collect()
+        }
+        (PANIC | ERROR, _) => data.to_vec(),
+        _ => selector.to_vec(),
+    }
+}
+
+/// Looks up artifacts in the test's build, then in the finding's build.
+struct EitherBuild(Arc<BuildArtifacts>, Arc<BuildArtifacts>);
+
+impl Artifacts for EitherBuild {
+    fn creation(&self, name: &str) -> Result<Bytes, String> {
+        self.0.creation(name).or_else(|_| self.1.creation(name))
+    }
+
+    fn runtime(&self, name: &str) -> Result<Bytes, String> {
+        self.0.runtime(name).or_else(|_| self.1.runtime(name))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn failures_of_a_test_are_alike_only_if_they_differ_in_numbers_alone() {
+        let error = |message: &str| [&ERROR[..], &DynSolValue::String(message.to_owned()).abi_encode()].concat();
+        let panic = |code: u8| [&PANIC[..], &U256::from(code).to_be_bytes::<32>()].concat();
+        for (one, other, is_test, is_alike) in [
+            (error("owner: 0xAb12 != 7"), error("owner: 0xCd34 != 80"), true, true),
+            (error("owner: 0xAb12 != 7"), error("supply: 0xAb12 != 7"), true, false),
+            (error("code 1"), error("code 2"), false, false),
+            (panic(0x01), panic(0x11), true, false),
+            (panic(0x11), panic(0x11), true, true),
+        ] {
+            assert_eq!(reason(&one, is_test) == reason(&other, is_test), is_alike, "{one:02x?} {other:02x?}");
+        }
+    }
+}
