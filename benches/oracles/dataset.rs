@@ -113,7 +113,7 @@ fn locations(finding: &Finding) -> impl Iterator<Item = SourceRange> {
 /// Whether the function around a range, or else the range itself, has one of the label's lines.
 fn is_labelled(build: &Build, (source, span): SourceRange, label: &Label) -> bool {
     let source = build.source(source);
-    let Span { start, end } = source.ast.function_at(span).map_or(span, |function| function.span);
+    let Span { start, end } = source.semantics.function_at(span).map_or(span, |function| function.span);
     let lines = source.lines.line(start) as usize..=source.lines.line(end) as usize;
     label.lines.iter().any(|line| lines.contains(line))
 }

@@ -89,7 +89,7 @@ fn a_cached_import_keeps_its_source_map_and_ast() {
         let build = sandbox.build();
         assert_eq!(errors(&build), Vec::<String>::new(), "{solc}");
         let base = build.source_at(&sandbox.root().join("Base.sol")).unwrap();
-        assert!(build.source(base).ast.nodes.iter().any(|node| node.name == "f"), "{solc}");
+        assert!(build.source(base).semantics.nodes.iter().any(|node| node.name == "f"), "{solc}");
         let main = build.contract(build.find_contract("Main.sol", "Main").unwrap());
         let texts: Vec<_> = main.runtime.map.iter().filter(|element| element.source == Some(base)).collect();
         assert!(texts.iter().any(|element| element.span.text(&imported) == "assert(1 == 2)"), "{solc}");

@@ -2,7 +2,7 @@
 
 use super::sandbox::Sandbox;
 use bellwether_evm::code::{BlockId, CodeChange, Program, ProgramId, Programs, Stage};
-use bellwether_source::compile::{Build, ContractId, NodeKind, Severity};
+use bellwether_source::compile::{Build, ContractId, Severity};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// The compiler's code generation settings.
@@ -57,7 +57,7 @@ impl Built {
                 let element = program.element(instruction.pc)?;
                 let source = self.build.source(element.source?);
                 let [first, last] = [element.span.start, element.span.end].map(|at| source.lines.line(at));
-                let inside = source.ast.function_at(element.span)?;
+                let inside = source.semantics.function_at(element.span)?;
                 (first == last && inside.span != element.span).then(|| (source.name.clone(), first))
             })
             .collect()
@@ -66,8 +66,7 @@ impl Built {
     /// The first line of the function that contains this line.
     pub fn function_of(&self, file: &str, line: u32) -> u32 {
         let source = self.build.sources.iter().find(|source| source.name == file).unwrap();
-        let functions =
-            source.ast.nodes.iter().filter(|node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier));
+        let functions = source.semantics.callables();
         let lines = functions.map(|node| (source.lines.line(node.span.start), source.lines.line(node.span.end)));
         lines.filter(|(first, last)| (first..=last).contains(&&line)).map(|(first, _)| first).max().unwrap_or(line)
     }

@@ -6,7 +6,7 @@ use bellwether_evm::{
     code::{Program, ProgramId, Programs, Stage},
     evm::{Branch, Observation, Operator},
 };
-use bellwether_source::compile::{Build, ContractId, NodeKind, Source, SourceRange, Span};
+use bellwether_source::compile::{Build, ContractId, Source, SourceRange, Span};
 use bellwether_syntax::{Decider, Syntax, tokens::without_comments};
 use revm::bytecode::opcode;
 use std::{
@@ -84,7 +84,7 @@ impl Conditions {
                         && program.code.get(pc as usize + 1) == Some(&opcode::POP)
                         && build
                             .source(range.0)
-                            .ast
+                            .semantics
                             .decision_at(range.1)
                             .is_some_and(|it| it.decider == Decider::FirstOfTwo);
                     this.sites[side].insert((id, pc), Site { condition, operator, short_circuits });
@@ -97,7 +97,7 @@ impl Conditions {
         for (side, sites) in this.sites.iter_mut().enumerate() {
             sites.retain(|_, site| {
                 let Condition { in_baseline, key, source, range, edit, .. } = &this.all[site.condition];
-                let function = || source.ast.function_at(range.1).map_or("", |it| it.span.text(&source.text));
+                let function = || source.semantics.function_at(range.1).map_or("", |it| it.span.text(&source.text));
                 edit.is_some() || keys.contains(&(!in_baseline, *key)) || !compiled[1 - side].contains(function())
             });
         }
@@ -148,7 +148,7 @@ impl Conditions {
             }
             Some((id, *changed.iter().find(|line| lines.contains(line))?))
         });
-        let function = source.ast.function_at(span);
+        let function = source.semantics.function_at(span);
         // The checks of `msg.value` and of the calldata are mapped to the whole function.
         if origin == Origin::Compiler && (changed.is_none() || function.is_some_and(|function| function.span == span)) {
             return None;
@@ -206,8 +206,7 @@ fn functions_with_code<'a>(build: &'a Build, ranges: &BTreeSet<SourceRange>) -> 
     let mut texts = BTreeSet::new();
     for id in BTreeSet::from_iter(ranges.iter().map(|(id, _)| *id)) {
         let (source, at) = (build.source(id), |offset| (id, Span::new(offset, offset)));
-        let functions =
-            source.ast.nodes.iter().filter(|node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier));
+        let functions = source.semantics.callables();
         let compiled =
             functions.filter(|function| ranges.range(at(function.span.start)..at(function.span.end)).next().is_some());
         texts.extend(compiled.map(|it| it.span.text(&source.text)));
@@ -218,7 +217,7 @@ fn functions_with_code<'a>(build: &'a Build, ranges: &BTreeSet<SourceRange>) -> 
 /// The condition of a JUMPI, which is mapped to its whole statement.
 fn branch_at(source: &Source, span: Span) -> (Origin, Span) {
     let head = span.text(&source.text).split_once('{').map_or("", |(head, _)| head);
-    match source.ast.decision_at(span) {
+    match source.semantics.decision_at(span) {
         Some(decision) => (Origin::Solidity, decision.condition),
         None if head.starts_with("if ") => (Origin::Assembly, Span::new(span.start, span.start + head.len() as u32)),
         None => (Origin::Compiler, Span::new(span.start, span.start)),

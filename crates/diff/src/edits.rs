@@ -181,15 +181,16 @@ pub(super) fn is_in(program: &Program, pc: u32, (source, span): SourceRange) -> 
 /// The removed file that declared one of this file's contracts.
 fn renamed(before: &Build, after: &Build, source: &Source) -> Option<SourceId> {
     let is_it = |old: &Arc<Source>| {
-        old.ast.contract_kinds.iter().any(|contract| source.ast.contract_kinds.contains(contract))
+        let mut contracts = old.semantics.declarations.contracts.iter();
+        contracts.any(|old| source.semantics.contract(&old.name).is_some_and(|new| new.kind == old.kind))
             && after.source_at(&old.path).is_none()
     };
     before.sources.iter().position(is_it).map(|at| SourceId(at as u32))
 }
 
 fn functions(source: &Source) -> impl Iterator<Item = (&str, &Node)> {
-    let nodes = source.ast.nodes.iter().filter(|node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier));
-    nodes.map(|node| (source.ast.contract_at(node.span).map_or("", |contract| &contract.name), node))
+    let nodes = source.semantics.callables();
+    nodes.map(|node| (source.semantics.contract_name_at(node.span), node))
 }
 
 fn in_file((old_id, old): (SourceId, &Source), (id, source): (SourceId, &Arc<Source>)) -> Vec<Edit> {
@@ -249,7 +250,7 @@ fn current_name<'a>(name: &'a str, old: &'a Source, new: &'a Source) -> &'a str 
 
 /// The contracts of a file, followed by the file scope with an empty name.
 fn scopes(source: &Source) -> impl Iterator<Item = (&str, Span)> {
-    let contracts = source.ast.nodes.iter().filter(|node| node.kind == NodeKind::Contract);
+    let contracts = source.semantics.nodes_of(NodeKind::Contract);
     contracts.map(|node| (node.name.as_str(), node.span)).chain([("", Span::new(0, source.text.len() as u32))])
 }
 

@@ -86,7 +86,7 @@ fn is_same_or_rewritten(finding: &Finding, old: &Violation, before: &Build) -> b
         return !source.text.contains(old_place.expression);
     }
     let scope = if old_place.function.is_empty() { old_place.contract } else { old_place.function };
-    let mut scopes = source.ast.nodes.iter().filter(|node| node.name == scope);
+    let mut scopes = source.semantics.nodes.iter().filter(|node| node.name == scope);
     !scopes.any(|node| without_comments(node.span.text(&source.text)).contains(&old_code))
 }
 

@@ -69,7 +69,7 @@ impl Compared<'_> {
     /// Whether the edit adds an external function, or code that no compared contract contains.
     fn has_no_counterpart(&self) -> bool {
         let edit = self.edit();
-        let selector = edit.source.ast.function_at(edit.place.1).and_then(|it| it.selector);
+        let selector = edit.source.semantics.function_at(edit.place.1).and_then(|it| it.selector);
         let is_added = |selector| {
             self.builds.baseline.contracts.values().any(|contract| contract.unshared_selectors.contains(&selector))
         };
@@ -147,7 +147,8 @@ impl Compared<'_> {
             return Some("every call reverted".to_owned());
         }
         let Edit { source, lines, place, .. } = self.edit();
-        let effects = source.ast.nodes.iter().filter(|node| matches!(node.kind, NodeKind::Write | NodeKind::Emit));
+        let effects =
+            source.semantics.nodes.iter().filter(|node| matches!(node.kind, NodeKind::Write | NodeKind::Emit));
         let mut effects =
             effects.filter(|effect| place.1.contains(effect.span)).map(|effect| source.lines.line(effect.span.start));
         let is_undone = |line| self.with_code(line) == Some(&(*id, line)) && !tally.kept.lines.contains(&(*id, line));

@@ -77,7 +77,8 @@ impl Finding {
     pub fn annotated_function(&self) -> Option<SourceRange> {
         let annotation = self.harness.programs.annotations().all.get(&self.proof.annotation()?.id)?;
         let Annotation { anchor, kind, .. } = &annotation.written;
-        let function = self.harness.build.source(annotation.source).ast.function_at(Span::new(*anchor, anchor + 1));
+        let function =
+            self.harness.build.source(annotation.source).semantics.function_at(Span::new(*anchor, anchor + 1));
         match function.filter(|_| !matches!(kind, Kind::IfUpdated(_) | Kind::IfAssigned(..))) {
             Some(function) => (function.span.start == *anchor).then_some((annotation.source, function.span)),
             None => self.harness.definition(self.sequence.transactions.last()?.call),

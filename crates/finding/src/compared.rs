@@ -71,7 +71,7 @@ pub(super) fn compared(harness: &Harness, violation: &Violation, grounds: &Groun
     match grounds {
         Grounds::Compared(one, other) | Grounds::RefusesSender { sides: [one, other], .. } => {
             let (source, span) = (violation.place.source, violation.place.span);
-            let check = harness.build.source(source).ast.decision_at(span);
+            let check = harness.build.source(source).semantics.decision_at(span);
             check.map_or_else(Comparison::default, |check| {
                 sides_of(harness, (source, check.condition), [*one, *other], false)
             })

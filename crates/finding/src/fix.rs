@@ -26,7 +26,7 @@ impl Finding {
         self.harness
             .build
             .source(place.source)
-            .ast
+            .semantics
             .contract_at(place.span)
             .map_or(&self.contract, |contract| &contract.name)
     }

@@ -74,7 +74,7 @@ fn place(history: &History, flip: &Flip, harness: &Harness) -> SourceRange {
         let selector = history.selector_of(flip)?;
         let view = build.semantics().view(build.contract(flip.contract?));
         view.members().filter_map(|member| member.range()).filter(is_own).find_map(|(source, span)| {
-            let node = build.source(source).ast.function_at(span)?;
+            let node = build.source(source).semantics.function_at(span)?;
             let is_it = node.kind == NodeKind::Function && node.selector == Some(selector);
             is_it.then(|| (source, build.source(source).name_in(node.span, &node.name)))
         })

@@ -30,8 +30,8 @@ fn world_of(harness: &Harness) -> Option<&str> {
 fn hash(harness: &Harness, violation: &Violation, world: Option<&str>, respell: fn(&str) -> String) -> String {
     let source = harness.build.source(violation.place.source);
     let text = respell(violation.place.span.text(&source.text));
-    let function = source.ast.function_at(violation.place.span).map_or("", |node| node.name.as_str());
-    let contract = source.ast.contract_at(violation.place.span).map_or("", |node| node.name.as_str());
+    let function = source.semantics.function_name_at(violation.place.span);
+    let contract = source.semantics.contract_name_at(violation.place.span);
     // Equal expressions in one file are told apart by their order.
     let before = respell(source.text.get(..violation.place.span.start as usize).unwrap_or(""));
     let nth = if text.is_empty() { 0 } else { before.matches(text.as_str()).count() };

@@ -307,7 +307,7 @@ fn scope(source: &Source, comments: &Comments, comment: Span) -> Option<CommentS
     }
     let next = comments.next_code(text, comment.end)?;
     let is_declared = |kind| matches!(kind, NodeKind::Contract | NodeKind::Function | NodeKind::Modifier);
-    let declared = source.ast.nodes.iter().find(|node| node.span.start == next && is_declared(node.kind));
+    let declared = source.semantics.nodes.iter().find(|node| node.span.start == next && is_declared(node.kind));
     Some(declared.map_or(CommentScope::From(source.lines.line(next)), |node| CommentScope::Declaration(node.span)))
 }
 

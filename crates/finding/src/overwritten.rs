@@ -14,7 +14,7 @@ use bellwether_world::harness::Harness;
 pub fn owner(harness: &Harness, (source, span): SourceRange) -> String {
     let is_constant = is_constant(harness, (source, span));
     let source = harness.build.source(source);
-    match source.ast.declared(span) {
+    match source.semantics.declared(span) {
         Some((name, _)) if is_constant => format!("slot `{name}`"),
         Some((name, of)) => format!("`{name}` of {of}"),
         None => {
@@ -30,7 +30,7 @@ pub(super) fn because(harness: &Harness, overwriting: &Overwriting) -> String {
     let name = |address: Address| name(harness, address);
     let source = harness.build.source(declaration.0);
     let is_constant = is_constant(harness, *declaration);
-    let (variable, of) = source.ast.declared(declaration.1).unwrap_or((&part.name, ""));
+    let (variable, of) = source.semantics.declared(declaration.1).unwrap_or((&part.name, ""));
     // Naming a mapping's key needs the compiler's storage layout.
     let id = harness.calls.at(write.account);
     let layout = id.and_then(|id| harness.calls.instance(id).layout.as_deref()).filter(|_| !write.is_transient);
@@ -66,13 +66,13 @@ pub(super) fn because(harness: &Harness, overwriting: &Overwriting) -> String {
 
 /// Whether the range declares a constant.
 fn is_constant(harness: &Harness, (source, span): SourceRange) -> bool {
-    let constants = &harness.build.source(source).ast.placements.constants;
+    let constants = &harness.build.source(source).semantics.placements.constants;
     constants.iter().any(|constant| constant.span == span)
 }
 
 /// Whether the range declares neither a state variable nor a struct member.
 fn is_constant_or_slot(harness: &Harness, range: SourceRange) -> bool {
-    is_constant(harness, range) || harness.build.source(range.0).ast.declared(range.1).is_none()
+    is_constant(harness, range) || harness.build.source(range.0).semantics.declared(range.1).is_none()
 }
 
 /// The value of a variable, given the word in its slot.

@@ -85,7 +85,7 @@ fn attacked_code(finding: &Finding) -> String {
     let id = finding.violation.place.source;
     let source = finding.harness.build.source(id);
     let functions =
-        source.ast.nodes.iter().filter(|node| node.kind == NodeKind::Function && finding.level.is_serious());
+        source.semantics.nodes.iter().filter(|node| node.kind == NodeKind::Function && finding.level.is_serious());
     let run = functions.filter(|node| {
         let lines = source.lines.line(node.span.start)..=source.lines.line(node.span.end);
         finding.passed.iter().any(|(file, line)| *file == id && lines.contains(line))

@@ -1,6 +1,6 @@
 //! A [`Mutant`] is one small change of a source that should change its behaviour. It has no code and no result.
 
-use bellwether_source::compile::{Comments, NodeKind, Source, Span};
+use bellwether_source::compile::{Comments, Source, Span};
 use std::sync::Arc;
 
 /// The characters of code that a description quotes.
@@ -110,7 +110,7 @@ impl Site {
 
 /// The names and spans of the functions and modifiers of a source.
 pub fn functions(source: &Source) -> impl Iterator<Item = (&str, Span)> {
-    let nodes = source.ast.nodes.iter().filter(|node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier));
+    let nodes = source.semantics.callables();
     nodes.map(|node| (if node.name.is_empty() { "constructor" } else { node.name.as_str() }, node.span))
 }
 
@@ -143,8 +143,8 @@ impl Mutant {
 
     /// `Contract.function`, as far as it is in either.
     pub fn scope(&self) -> String {
-        let ast = &self.source.ast;
-        let contract = ast.contract_at(self.span).map(|contract| contract.name.as_str());
+        let file = &self.source.semantics;
+        let contract = file.contract_at(self.span).map(|contract| contract.name.as_str());
         let function = functions(&self.source).find(|(_, span)| span.contains(self.span)).map(|(name, _)| name);
         Vec::from_iter(contract.into_iter().chain(function)).join(".")
     }

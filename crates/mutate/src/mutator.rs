@@ -27,7 +27,8 @@ const LONG_SITE: u32 = 300;
 pub fn production_sources<'a>(project: &Project, build: &'a Build) -> Vec<&'a Arc<Source>> {
     let products = project.config.products();
     let has_product = |source: &Source| {
-        let mut names = source.ast.contract_kinds.iter().map(|(name, _)| name.as_str()).chain([""]);
+        let mut names =
+            source.semantics.declarations.contracts.iter().map(|contract| contract.name.as_str()).chain([""]);
         names.any(|name| products.support(&source.name, name).is_none())
     };
     let is_own = |source: &Source| !source.foreign && wrapped_file(&source.name) == source.name;
@@ -265,7 +266,7 @@ impl Mutator<'_> {
         self.mutants.sort_by_key(|mutant| (mutant.span.start, mutant.kind));
         let mut counts = BTreeMap::<String, usize>::new();
         for mutant in &mut self.mutants {
-            let function = self.source.ast.function_at(mutant.span).map_or("", |it| &it.name);
+            let function = self.source.semantics.function_name_at(mutant.span);
             let (old, new) = (one_line(mutant.original()), one_line(&mutant.replacement));
             let content = hash([&self.source.name, function, &old, &new]);
             let count = counts.entry(content.clone()).or_default();

@@ -180,9 +180,9 @@ impl Reached {
 
 /// The name of a function with that of its contract.
 pub(super) fn function_name(build: &Build, (id, span): SourceRange) -> String {
-    let ast = &build.source(id).ast;
-    let function = ast.function_at(span).map_or("", |node| node.name.as_str());
-    match ast.contract_at(span) {
+    let semantics = &build.source(id).semantics;
+    let function = semantics.function_name_at(span);
+    match semantics.contract_at(span) {
         Some(contract) => format!("{}.{function}", contract.name),
         None => function.to_owned(),
     }

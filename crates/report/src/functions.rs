@@ -33,7 +33,7 @@ impl ReportedFunction {
             survey.functions.iter().filter(|function| build.shown_range(function.definition) == function.definition);
         let reported = written.filter_map(|function| {
             let (source, span) = (build.source(function.definition.0), function.definition.1);
-            let node = (!source.foreign && !source.is_test).then(|| source.ast.function_at(span))??;
+            let node = (!source.foreign && !source.is_test).then(|| source.semantics.function_at(span))??;
             let verdict = survey.function_verdict(function, found(function.definition), tests);
             Some(Self {
                 name: node.name.clone(),

@@ -51,7 +51,7 @@ impl Reach {
             let source = build.source(id);
             if project.role(&source.path) == FileRole::Contract
                 && is_production(&source.name)
-                && source.ast.function_at(span).is_some()
+                && source.semantics.function_at(span).is_some()
             {
                 self.in_tests += 1;
                 if own.contains(&(id, span)) {

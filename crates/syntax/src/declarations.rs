@@ -4,7 +4,7 @@
 
 use super::{
     span::Span,
-    tree::{Syntax, Tree, Variable},
+    tree::{Contract, ContractKind, Syntax, Tree, Variable},
 };
 use serde::{Deserialize, Serialize};
 
@@ -26,14 +26,26 @@ pub struct Declarations {
 pub struct ContractDeclaration {
     /// Its name.
     pub name: String,
-    /// The names of its direct bases, in order.
-    pub bases: Vec<String>,
+    pub kind: ContractKind,
+    /// The whole definition.
+    pub span: Span,
+    /// Its direct bases, in order.
+    pub bases: Vec<BaseName>,
     /// The variables that it keeps in storage, in order.
     pub variables: Vec<VariableDeclaration>,
     /// The variables that it keeps in transient storage, in order.
     pub transient: Vec<VariableDeclaration>,
     /// Whether an initializer, a gap, a namespace, its name or an annotation marks it as upgradeable.
     pub is_upgradeable: bool,
+}
+
+/// A base in a contract's header.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BaseName {
+    /// As it is written: `Module.Base`.
+    pub path: String,
+    /// The name of its definition before solc 0.8, and else the end of its path.
+    pub name: String,
 }
 
 /// A state variable, or a member of a struct.
@@ -89,7 +101,7 @@ impl Declarations {
         match node.syntax() {
             Syntax::Contract(definition) => {
                 node.definitions().for_each(|member| self.record(member));
-                self.contracts.push(contract(node, definition.bases().map(str::to_owned).collect()));
+                self.contracts.push(contract(node, definition));
             }
             Syntax::Struct { members } => self.structs.push(StructDeclaration {
                 name,
@@ -106,17 +118,32 @@ impl Declarations {
     }
 }
 
-fn contract(node: Tree<'_>, bases: Vec<String>) -> ContractDeclaration {
+fn contract(node: Tree<'_>, header: Contract<'_>) -> ContractDeclaration {
     let name = node.name().to_owned();
     let stored = node.definitions().filter(|member| member.as_variable().is_some_and(Variable::has_slot));
     let (transient, variables): (Vec<_>, Vec<_>) =
         stored.partition(|member| member.as_variable().is_some_and(Variable::is_transient));
     let [transient, variables] =
         [transient, variables].map(|members| members.into_iter().map(variable).collect::<Vec<_>>());
-    let is_upgradeable = UPGRADEABLE.iter().any(|known| name == *known || bases.iter().any(|base| base == known))
+    let is_upgradeable = UPGRADEABLE.iter().any(|known| name == *known || header.bases().any(|base| base == *known))
         || variables.iter().any(|variable| is_gap(&variable.name, &variable.ty))
         || std::iter::once(node).chain(node.definitions()).any(is_mark);
-    ContractDeclaration { name, bases, variables, transient, is_upgradeable }
+    let bases = header.base_names().map(base_name).collect();
+    ContractDeclaration {
+        name,
+        kind: header.kind(),
+        span: node.span().unwrap_or_default(),
+        bases,
+        variables,
+        transient,
+        is_upgradeable,
+    }
+}
+
+fn base_name(base: Tree<'_>) -> BaseName {
+    let path = base.name();
+    let name = base.ty().strip_prefix("contract ").or(path.rsplit('.').next()).unwrap_or(path);
+    BaseName { path: path.to_owned(), name: name.to_owned() }
 }
 
 /// Whether this contract or member carries a mark of upgradeability.

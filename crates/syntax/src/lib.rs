@@ -1,11 +1,11 @@
 //! Reads one Solidity source. For compiled code, a [`Tree`] is a typed view of solc's AST, and the analyses of a whole
-//! file are kept in an [`Ast`]. Text without a build has comments, tokens and an outline. Nothing here runs a compiler or reads
+//! file are kept with it in [`FileSemantics`]. Text without a build has comments, tokens and an outline. Nothing here runs a compiler or reads
 //! a file.
 //!
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
 mod address_flow;
-mod ast;
+
 mod comments;
 mod comparison;
 mod decisions;
@@ -13,6 +13,7 @@ mod declarations;
 pub mod file_semantics;
 pub mod hazards;
 mod lexer;
+mod nodes;
 mod operations;
 mod outline;
 mod placements;
@@ -30,12 +31,13 @@ pub use address_flow::indirect::Indirect;
 pub use address_flow::indirect::TRANSFERRED_TOKEN;
 pub use address_flow::indirect::used_indirectly;
 pub use address_flow::{AddressFlow, Holder, Parameters, Uses, used_as};
-pub use ast::{Ast, Enum, Node, NodeKind};
 pub use comments::{Comments, natspec_tag};
 pub use comparison::BinaryComparison;
 pub use decisions::{Decider, Decision};
-pub use declarations::{ContractDeclaration, Declarations, StructDeclaration, VariableDeclaration, is_gap};
+pub use declarations::{BaseName, ContractDeclaration, Declarations, StructDeclaration, VariableDeclaration, is_gap};
 pub use declarations::{INITIALIZERS, namespace};
+pub use file_semantics::FileSemantics;
+pub use nodes::{Node, NodeKind};
 pub use operations::{IntegerType, Operation, OperationKind};
 pub use outline::{ContractOutline, has_exact_outline, outline};
 pub use placements::{

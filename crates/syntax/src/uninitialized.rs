@@ -4,10 +4,10 @@ use super::{
     span::Span,
     tree::{Syntax, Tree},
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-/// Each such write in a source, with the id of its pointer. A pointer counts as initialised from its first assignment in the text.
-pub(super) fn writes(source: Tree<'_>) -> BTreeMap<Span, i64> {
+/// Each such write in a source, in order. A pointer counts as initialised from its first assignment in the text.
+pub(super) fn writes(source: Tree<'_>) -> Vec<Span> {
     let (mut declared, mut uses) = (BTreeSet::new(), Vec::new());
     for node in source.descendants() {
         match node.syntax() {
@@ -18,13 +18,13 @@ pub(super) fn writes(source: Tree<'_>) -> BTreeMap<Span, i64> {
         }
     }
     uses.sort_by_cached_key(|(node, _)| node.span());
-    let mut found = BTreeMap::new();
+    let mut found = Vec::new();
     for (node, target) in uses {
         let root = target.access_path().last().filter(|root| root.ty().ends_with(" storage pointer"));
         let Some(pointer) = root.and_then(Tree::referenced).filter(|id| declared.contains(id)) else { continue };
         match (node.syntax(), target.syntax()) {
             (Syntax::Assignment { .. }, Syntax::Identifier(_)) => drop(declared.remove(&pointer)),
-            _ => found.extend(node.span().map(|span| (span, pointer))),
+            _ => found.extend(node.span()),
         }
     }
     found

@@ -354,7 +354,7 @@ impl Frame<'_> {
             .imports
             .extend(errors.map(|id| Import::Names(vec!["stdError".to_owned()], self.import_path(build.source(*id)))));
         if self.target.is_in_place {
-            let declared = sources.iter().flat_map(|id| &build.source(*id).ast.declarations.contracts);
+            let declared = sources.iter().flat_map(|id| &build.source(*id).semantics.declarations.contracts);
             draft.in_scope = declared.map(|it| it.name.clone()).collect();
             (draft.contract, draft.is_in_place) = (parent.name.clone(), true);
             return None;
@@ -492,8 +492,11 @@ fn unformatted(item: Item) -> Item {
 /// solc would warn.
 fn wrapper_text(build: &Build, wrapper: SourceId, code: &str) -> String {
     let source = build.source(wrapper);
-    let exposed =
-        source.ast.nodes.iter().filter(|node| node.kind == NodeKind::Function && node.name.starts_with("exposed_"));
+    let exposed = source
+        .semantics
+        .nodes
+        .iter()
+        .filter(|node| node.kind == NodeKind::Function && node.name.starts_with("exposed_"));
     let (mut text, called) = (source.text.to_string(), tokens(code));
     for function in BTreeMap::from_iter(exposed.map(|it| (it.span.start, it))).into_values().rev() {
         let range = function.span.start as usize..function.span.end as usize;

@@ -33,7 +33,7 @@ impl Heir {
     pub(super) fn of(build: &Build, suite: &Contract, code: &str) -> Option<Self> {
         let source = build.source(suite.source);
         let semantics = build.semantics();
-        let nodes = source.ast.nodes.iter();
+        let nodes = source.semantics.nodes.iter();
         let functions = nodes.filter(|node| node.kind == NodeKind::Function && suite.span.contains(node.span));
         let (tests, mut helpers): (Vec<&Node>, Vec<&Node>) =
             functions.partition(|function| function.selector.is_some() && is_test(&function.name));

@@ -127,7 +127,7 @@ fn add_after_imports(build: &Build, source: SourceId, seen: &mut BTreeSet<Source
 }
 
 fn declared_names(source: &Source) -> Vec<String> {
-    let declared = &source.ast.declarations;
+    let declared = &source.semantics.declarations;
     let contracts = declared.contracts.iter().map(|contract| &contract.name);
     let types = declared.structs.iter().map(|it| &it.name).chain(declared.enums.iter().map(|it| &it.0));
     contracts.chain(types).chain(declared.value_types.iter().map(|it| &it.0)).cloned().collect()
@@ -161,7 +161,7 @@ fn flattened(request: &Request<'_>, build: &Build, copied: &[SourceId], title: &
         bodies.push(lines.join("\n").trim_matches(['\n', '\u{feff}']).to_owned());
     }
     let mut code = bodies.join("\n\n");
-    for contract in copied.iter().flat_map(|id| &build.source(*id).ast.declarations.contracts) {
+    for contract in copied.iter().flat_map(|id| &build.source(*id).semantics.declarations.contracts) {
         let new_name = format!("{}{suffix}", contract.name);
         code = with_inheritdoc_renamed(&renamed(&code, &contract.name, &new_name), &contract.name, &new_name);
     }

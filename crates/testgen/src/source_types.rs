@@ -447,7 +447,7 @@ impl<'a> SourceTypes<'a> {
         let (build, name) = (&self.harness.build, top_name(ty));
         let (mut seen, mut open) = (BTreeSet::new(), VecDeque::from([owner.source?]));
         while let Some(id) = open.pop_front() {
-            let declared = &build.source(id).ast.declarations;
+            let declared = &build.source(id).semantics.declarations;
             let contracts = declared
                 .contracts
                 .iter()

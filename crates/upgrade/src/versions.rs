@@ -211,7 +211,7 @@ fn renamed(build: &Build, contracts: &[ContractId], deployed: &DeployedLayout) -
         let own = build.contract(*id).storage.iter().flat_map(|layout| &layout.storage);
         3 * own.filter(|variable| labels.contains(&&variable.label)).count() > 2 * labels.len()
     };
-    let mut declared = build.sources.iter().flat_map(|source| &source.ast.declarations.contracts);
+    let mut declared = build.sources.iter().flat_map(|source| &source.semantics.declarations.contracts);
     only(contracts.iter().copied().filter(has_most)).filter(|_| declared.all(|contract| contract.name != *name))
 }
 

@@ -90,11 +90,12 @@ fn refactorings(source: &Source, site: &Site) -> Option<Vec<Mutant>> {
     let line = source.code_on(site.line as u32 + 1)?;
     let code = line.text(&source.text).split("//").next()?.trim_end();
     let line = Span::new(line.start, line.start + code.len() as u32);
-    let (function, contract) = (source.ast.function_at(line)?.span, source.ast.contract_at(line)?);
+    let (function, contract) = (source.semantics.function_at(line)?.span, source.semantics.contract_at(line)?);
     let mut edits = Vec::new();
     let mut add = |kind, span, replacement| edits.push(Mutant::new(kind, source, span, replacement));
-    let nodes =
-        |kind, within: Span| source.ast.nodes.iter().filter(move |it| it.kind == kind && within.contains(it.span));
+    let nodes = |kind, within: Span| {
+        source.semantics.nodes.iter().filter(move |it| it.kind == kind && within.contains(it.span))
+    };
     // Revert strings are left alone.
     let head = code.split(['"', '\'']).next()?;
 
@@ -117,8 +118,13 @@ fn refactorings(source: &Source, site: &Site) -> Option<Vec<Mutant>> {
             format!("extractedCheck({condition});{rest}\n{extracted}"),
         );
     }
-    let declared =
-        source.ast.declarations.contracts.iter().filter(|it| it.name == contract.name).flat_map(|it| &it.variables);
+    let declared = source
+        .semantics
+        .declarations
+        .contracts
+        .iter()
+        .filter(|it| it.name == contract.name)
+        .flat_map(|it| &it.variables);
     for variable in declared.filter(|it| words(head).any(|word| word == it.name) && !code.starts_with("for")) {
         let is_reference = variable.ty.starts_with("mapping");
         if is_reference || nodes(NodeKind::Write, line).next().is_none() {

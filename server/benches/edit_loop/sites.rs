@@ -30,9 +30,9 @@ pub(crate) fn production_code<'a>(
 ) -> Vec<(&'a Source, &'a Node)> {
     let products = project.config.products();
     let sources = build.sources.iter().filter(|source| !source.foreign);
-    let nodes = sources.flat_map(|source| source.ast.nodes.iter().map(move |node| (&**source, node)));
+    let nodes = sources.flat_map(|source| source.semantics.nodes.iter().map(move |node| (&**source, node)));
     let own = nodes.filter(|(source, node)| {
-        let contract = || source.ast.contract_at(node.span).map_or("", |contract| &contract.name);
+        let contract = || source.semantics.contract_name_at(node.span);
         kinds.contains(&node.kind) && products.support(&source.name, contract()).is_none()
     });
     own.collect()

@@ -150,7 +150,7 @@ fn fuzz(project: &Project, build: &Arc<Build>, files: &[&str], arguments: &Argum
 /// What identifies a bug, in any world and wherever a patch moves its code.
 fn bug(finding: &Finding) -> [String; 5] {
     let source = finding.harness.build.source(finding.place().source);
-    let function = source.ast.function_at(finding.span).map_or("", |it| &it.name);
+    let function = source.semantics.function_name_at(finding.span);
     [finding.violation.oracle, &finding.file, function, finding.span.text(&source.text), &finding.what]
         .map(str::to_owned)
 }

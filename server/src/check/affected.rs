@@ -102,7 +102,7 @@ impl<'a> Affected<'a> {
             }
         }
         let declares_one = |file: SourceId| {
-            build.source(file).ast.nodes.iter().filter_map(|node| node.selector).any(|it| selectors.contains(&it))
+            build.source(file).semantics.nodes.iter().filter_map(|node| node.selector).any(|it| selectors.contains(&it))
         };
         let may_deploy_any = self.has_production_edit() && !project.config.world.is_empty();
         contracts.retain(|id| {

@@ -3,7 +3,7 @@
 use crate::{baseline::Base, fuzz::hunks, roots::is_solidity};
 use bellwether_fuzzer::Lines;
 use bellwether_source::{
-    compile::{Build, BuildInputs, NodeKind, Source},
+    compile::{Build, BuildInputs, Source},
     project::{FileIdentity, Project, read_text},
 };
 use bellwether_syntax::tokens::without_comments;
@@ -106,7 +106,7 @@ fn tags(text: &str) -> impl Iterator<Item = &str> {
 /// Widens changed lines to the functions that they touch, since a deleted check leaves no code. A change outside of all functions,
 /// such as that of a constant, can affect the whole file.
 fn with_functions(source: &Source, lines: &RangeInclusive<usize>) -> RangeInclusive<usize> {
-    let functions = source.ast.nodes.iter().filter(|node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier));
+    let functions = source.semantics.callables();
     let ranges = functions.map(|node| [node.span.start, node.span.end].map(|at| source.lines.line(at) as usize));
     let touched = ranges.filter(|[first, last]| first <= lines.end() && lines.start() <= last);
     let widest = touched.reduce(|[first, last], [start, end]| [first.min(start), last.max(end)]);

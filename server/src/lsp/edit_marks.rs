@@ -72,7 +72,7 @@ fn is_rule(finding: &Finding, edit: &Edit) -> bool {
     if let Some(kind) = property {
         return kind.holds_in_all_states() || is_annotation(finding);
     }
-    let function = edit.source.ast.function_at(edit.head);
+    let function = edit.source.semantics.function_at(edit.head);
     let is_in_edited_function =
         finding.path == edit.source.path && function.is_some_and(|it| it.span.contains(finding.violation.place.span));
     let is_assertion = traits(finding.violation.oracle).user_check == Some(UserCheck::Assertion);

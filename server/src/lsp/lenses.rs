@@ -234,8 +234,10 @@ impl<'a> File<'a> {
                 annotation.verdict = annotation.verdict.unless_searching(contract.is_searching(annotation.range));
                 let (title, explanation) = words::of_annotation(&annotation, found.serious);
                 // The lens becomes stale once the annotated function or contract is edited.
-                let code =
-                    source.ast.function_at(annotation.subject).or_else(|| source.ast.contract_at(annotation.subject));
+                let code = source
+                    .semantics
+                    .function_at(annotation.subject)
+                    .or_else(|| source.semantics.contract_at(annotation.subject));
                 let subject = code.map_or(span, |it| Span::new(span.start.min(it.span.start), it.span.end));
                 lenses.insert(
                     span,

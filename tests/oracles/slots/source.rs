@@ -74,7 +74,7 @@ fn placements(solc: &str, contract: &str) -> String {
     let text = format!("pragma solidity {solc};\n{contract}");
     sandbox.write("src/A.sol", &text);
     let build = sandbox.build();
-    let read = &build.sources.iter().find(|source| source.name == "src/A.sol").unwrap().ast.placements;
+    let read = &build.sources.iter().find(|source| source.name == "src/A.sol").unwrap().semantics.placements;
     let known = |slot: &SlotExpression| slot.value(&mut |_| None).and_then(|value| value.word());
     let slot = |slot: &SlotExpression| match (known(slot), slot.names().as_slice()) {
         (Some(word), _) => word.to_string(),

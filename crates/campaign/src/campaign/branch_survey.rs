@@ -51,7 +51,7 @@ pub fn add_branches(
     has_edge: impl Fn(u32, bool) -> bool,
 ) {
     for (pc, place) in program.source_jumps(build).iter().filter_map(|pc| Some((*pc, program.range(*pc)?))) {
-        let taken_if_true = program.is_taken_if_true(&build.source(place.0).ast, pc, place);
+        let taken_if_true = program.is_taken_if_true(&build.source(place.0).semantics, pc, place);
         let survey = surveys.entry(place).or_default();
         survey.was_true |= has_edge(pc, taken_if_true);
         survey.was_false |= has_edge(pc, !taken_if_true);

@@ -122,7 +122,7 @@ fn lines_of(rule: &IgnoreRule, source: &Source) -> Vec<RangeInclusive<u32>> {
     }
     let is_named = |kinds: &[NodeKind], name: &Option<String>| {
         let of = |node: &&Node| kinds.contains(&node.kind) && name.as_ref() == Some(&node.name);
-        source.ast.nodes.iter().filter(of).map(|node| node.span).collect::<Vec<_>>()
+        source.semantics.nodes.iter().filter(of).map(|node| node.span).collect::<Vec<_>>()
     };
     let contracts = is_named(&[NodeKind::Contract], &place.contract);
     let functions = is_named(&[NodeKind::Function, NodeKind::Modifier], &place.function);

@@ -105,7 +105,7 @@ impl Arithmetic {
         let [mut unchecked, mut all, mut cut, mut sides] = std::array::from_fn(|_| Operations::new());
         let mut members = Members::new();
         for (source, id) in build.sources.iter().zip((0..).map(SourceId)).filter(|(source, _)| !source.foreign) {
-            for operation in &source.ast.operations {
+            for operation in &source.semantics.operations {
                 if let Some(place) = operation.within.filter(|_| operation.kind == OperationKind::Narrow) {
                     match operation.is_member {
                         true => members.entry((id, place)).or_default().push(operation),
@@ -384,7 +384,7 @@ fn unlocated_sites(program: &Program, operations: &Operations<'_>, build: &Build
         let own = operations.iter().filter(|((source, _), known)| sources.contains(source) && known.kind == kind);
         let is_word = |ty: IntegerType| ty.bits == 256 && !ty.signed;
         let Some(ty) = own.map(|(_, known)| known.ty).find(|ty| is_word(*ty)) else { continue };
-        let all = sources.iter().flat_map(|source| &build.source(*source).ast.operations);
+        let all = sources.iter().flat_map(|source| &build.source(*source).semantics.operations);
         if all.into_iter().any(|known| known.kind == kind && known.ty.signed) {
             continue;
         }

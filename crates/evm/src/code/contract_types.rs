@@ -132,7 +132,7 @@ impl ContractTypes {
                     && found.parameters.len() == *count
                     && (function != "constructor" || found.contract == compiled.name)
             };
-            let functions = build.source(*source).ast.addresses.functions.iter().filter(is_it);
+            let functions = build.source(*source).semantics.addresses.functions.iter().filter(is_it);
             for (_, number) in functions.filter_map(|function| function.parameters.get(*index)) {
                 let uses = follow(build, &closure, at, Holder::Local(*number));
                 found.given_as.extend(uses.given_as);
@@ -154,7 +154,7 @@ impl ContractTypes {
     /// The contract types to which code in the contract's source or its imports converts the caller.
     pub fn of_callers(&self, build: &Build, contract: ContractId) -> BTreeSet<String> {
         let closure = self.closure(build, build.contract(contract).source);
-        let flows = closure.iter().map(|source| &build.source(*source).ast.addresses);
+        let flows = closure.iter().map(|source| &build.source(*source).semantics.addresses);
         flows.flat_map(|flow| flow.uses_of(&Holder::Caller)).map(str::to_owned).collect()
     }
 
@@ -176,7 +176,7 @@ impl ContractTypes {
     pub fn keys(&self, build: &Build, contract: ContractId) -> Arc<[String]> {
         self.keys.get(build.contract(contract).source, |source| {
             let closure = self.closure(build, *source);
-            let all = closure.iter().flat_map(|source| &build.source(*source).ast.addresses.keys);
+            let all = closure.iter().flat_map(|source| &build.source(*source).semantics.addresses.keys);
             let mut seen = BTreeSet::new();
             all.filter(|name| seen.insert(*name)).cloned().collect()
         })
@@ -186,7 +186,7 @@ impl ContractTypes {
     pub fn literals(&self, build: &Build, contract: ContractId) -> Arc<[(Address, String)]> {
         self.literals.get(build.contract(contract).source, |source| {
             let closure = self.closure(build, *source);
-            let flows = closure.iter().map(|source| &build.source(*source).ast.addresses);
+            let flows = closure.iter().map(|source| &build.source(*source).semantics.addresses);
             let addresses: BTreeSet<Address> = flows.flat_map(AddressFlow::literals).collect();
             let used_as =
                 |address| Some((address, self.largest(&self.uses(build, contract, Holder::Literal(address)).types)?));
@@ -218,7 +218,8 @@ impl ContractTypes {
 
 /// The uses of a holder's value in `closure`. `declaring` indexes the source that declares it.
 fn follow(build: &Build, closure: &[SourceId], declaring: usize, holder: Holder) -> Uses {
-    let mut flows: Vec<&AddressFlow> = closure.iter().map(|source| &build.source(*source).ast.addresses).collect();
+    let mut flows: Vec<&AddressFlow> =
+        closure.iter().map(|source| &build.source(*source).semantics.addresses).collect();
     flows.swap(0, declaring);
     used_as(&flows, holder)
 }

@@ -1,6 +1,6 @@
 //! [`Definitions`] looks up definitions by name or selector across all sources of a build. It is built once per build.
 
-use bellwether_source::compile::{Ast, Build, Node, NodeKind, SourceId, SourceRange};
+use bellwether_source::compile::{Build, Node, NodeKind, SourceId, SourceRange};
 use std::collections::HashMap;
 
 /// An index of definitions.
@@ -16,9 +16,9 @@ impl Definitions {
     pub fn of(build: &Build) -> Self {
         let mut found = Self::default();
         for (source, id) in build.sources.iter().zip((0..).map(SourceId)) {
-            let Ast { nodes, enums, .. } = &*source.ast;
-            found.enums.extend(enums.iter().map(|definition| (definition.name.clone(), definition.members)));
-            for node in nodes {
+            let enums = source.semantics.declarations.enums.iter();
+            found.enums.extend(enums.map(|(name, members)| (name.clone(), members.len() as u16)));
+            for node in &source.semantics.nodes {
                 found.record(node, id);
             }
         }

@@ -94,7 +94,7 @@ fn may_be_a_facet(build: &Build, contract: ContractId) -> bool {
     let contract = build.contract(contract);
     let Lineage { contracts, sources } = Lineage::of(build, contract.source, &contract.name);
     contracts.iter().all(|(_, it)| it.variables.is_empty())
-        && sources.iter().any(|source| !build.source(*source).ast.placements.pointers.is_empty())
+        && sources.iter().any(|source| !build.source(*source).semantics.placements.pointers.is_empty())
 }
 
 /// The contracts that may need a storage upgrade check, determined without reading bytecode.

@@ -38,7 +38,8 @@ impl Entries {
         let read_only_storage = own.clone().all(|it| match (&it.written.kind, it.written.anchor) {
             (Kind::Invariant(condition), _) => !condition.any(&reads_more_than_storage),
             (Kind::IfSucceeds(_) | Kind::Outcome(..) | Kind::Require(_) | Kind::Try(_), at) => {
-                it.written.member.is_some() || build.source(it.source).ast.function_at(Span::new(at, at + 1)).is_some()
+                it.written.member.is_some()
+                    || build.source(it.source).semantics.function_at(Span::new(at, at + 1)).is_some()
             }
             _ => true,
         });

@@ -94,7 +94,7 @@ impl<'a> Lines<'a> {
     }
 
     fn widths_in(&self, id: SourceId) -> HashMap<Span, Width> {
-        let nodes = self.build.source(id).ast.nodes.iter().filter_map(|node| match node.kind {
+        let nodes = self.build.source(id).semantics.nodes.iter().filter_map(|node| match node.kind {
             NodeKind::Function | NodeKind::Modifier => Some((node.span, Width::Function)),
             NodeKind::Contract => Some((node.span, Width::Contract)),
             _ => None,
@@ -125,7 +125,7 @@ mod tests {
     use super::*;
     use crate::code::program::Stage;
     use bellwether_source::compile::{
-        Ast, Bytecode, Contract, ContractId, ContractKind, Jump, LineIndex, Node, Source, SourceElement,
+        Bytecode, Contract, ContractId, ContractKind, FileSemantics, Jump, LineIndex, Node, Source, SourceElement,
     };
     use revm::bytecode::opcode::{JUMPDEST, PUSH0};
     use std::sync::Arc;
@@ -155,7 +155,7 @@ contract A {
     fn build(blocks: &[&[&str]]) -> Build {
         let node = |kind, part, name: &str| {
             let name = name.to_owned();
-            Node { kind, span: span(part), name, selector: None, declaration: None }
+            Node { kind, span: span(part), name, selector: None }
         };
         let nodes = vec![
             node(NodeKind::Contract, CONTRACT, "A"),
@@ -179,7 +179,7 @@ contract A {
             text: TEXT.into(),
             lines: LineIndex::new(TEXT),
             imports: Vec::new(),
-            ast: Arc::new(Ast { nodes, ..Ast::default() }),
+            semantics: Arc::new(FileSemantics { nodes, ..FileSemantics::default() }),
             foreign: false,
             is_test: false,
         };

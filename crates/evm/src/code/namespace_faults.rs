@@ -38,7 +38,8 @@ pub fn namespace_faults<'a>(build: &'a Build, programs: &Programs, contract: Con
     let compiled = build.contract(contract);
     let has_own_namespace = build.nearest_imports(compiled.source).into_iter().any(|id| {
         let source = build.source(id);
-        !source.foreign && source.ast.declarations.structs.iter().any(|declaration| declaration.namespace.is_some())
+        !source.foreign
+            && source.semantics.declarations.structs.iter().any(|declaration| declaration.namespace.is_some())
     });
     if !has_own_namespace {
         return Vec::new();

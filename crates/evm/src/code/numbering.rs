@@ -109,7 +109,7 @@ mod tests {
         build.failed.extend(failed.iter().map(|name| (*name).to_owned()));
         for (at, (name, code)) in (0..).zip(contracts) {
             let (text, path) = ("".into(), format!("/{name}").into());
-            let (lines, ast) = (LineIndex::new(""), Arc::default());
+            let (lines, semantics) = (LineIndex::new(""), Arc::default());
             let (name_, imports) = ((*name).to_owned(), Vec::new());
             build.sources.push(Arc::new(Source {
                 path,
@@ -117,7 +117,7 @@ mod tests {
                 text,
                 lines,
                 imports,
-                ast,
+                semantics,
                 foreign: false,
                 is_test: false,
             }));

@@ -96,7 +96,7 @@ fn functions(build: &Build, program: &Program) -> Vec<FunctionOutline> {
 
 /// The functions and modifiers that a source defines, in order.
 fn definitions_in(build: &Build, source: SourceId) -> Vec<Span> {
-    let nodes = build.source(source).ast.nodes.iter();
+    let nodes = build.source(source).semantics.nodes.iter();
     let is_function = |kind| matches!(kind, NodeKind::Function | NodeKind::Modifier);
     let mut spans: Vec<Span> = nodes.filter(|node| is_function(node.kind)).map(|node| node.span).collect();
     spans.sort_unstable();

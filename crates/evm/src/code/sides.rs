@@ -2,7 +2,7 @@
 //! mapping is inferred from the successor blocks.
 
 use super::program::Program;
-use bellwether_source::compile::{Ast, Build, Decider, Decision, NodeKind, SourceId, SourceRange};
+use bellwether_source::compile::{Build, Decider, Decision, FileSemantics, NodeKind, SourceId, SourceRange};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Codes of `Panic(uint256)`.
@@ -25,7 +25,7 @@ impl Program {
             let sources: BTreeSet<SourceId> = self.written_branches().map(|(_, (source, _))| source).collect();
             let mut decisions = BTreeSet::new();
             for (id, source) in sources.into_iter().map(|id| (id, build.source(id))) {
-                for Decision { span, condition, .. } in &source.ast.decisions {
+                for Decision { span, condition, .. } in &source.semantics.decisions {
                     decisions.insert((id, *span));
                     // Via-IR may map the jump to its condition. Skip calls and index accesses, whose generated checks
                     // share that range.
@@ -37,12 +37,12 @@ impl Program {
                 let source = build.source(*id);
                 let keyword = span.text(&source.text).split([' ', '\t', '\r', '\n', '{']).next().unwrap_or_default();
                 // Via-IR may also map the jump to an operand, such as the message constant of a `require`.
-                let is_operand = is_through_ir && source.ast.smallest(*span, |node| node.span == *span).is_none();
+                let is_operand = is_through_ir && source.semantics.smallest(*span, |node| node.span == *span).is_none();
                 let is_annotation = keyword.starts_with('#');
                 decisions.contains(&(*id, *span))
                     || is_operand && !is_annotation
                     || YUL_BRANCHES.contains(&keyword)
-                    || source.ast.nodes.is_empty()
+                    || source.semantics.nodes.is_empty()
             };
             self.written_branches().filter(is_written).map(|(pc, _)| pc).collect()
         })
@@ -69,14 +69,14 @@ impl Program {
         }
         let mut branches = BTreeMap::new();
         for (range, jumps) in by_range {
-            let ast = &build.source(range.0).ast;
+            let file = &build.source(range.0).semantics;
             // Different branches share the range of a `try` and, with via-IR, that of a constant.
             let are_copies = jumps.len() > 1
-                && ast.function_at(range.1).is_some_and(|it| it.kind != NodeKind::Getter)
-                && ast.decision_at(range.1).is_none_or(|it| it.decider != Decider::Call);
+                && file.function_at(range.1).is_some_and(|it| it.kind != NodeKind::Getter)
+                && file.decision_at(range.1).is_none_or(|it| it.decider != Decider::Call);
             if are_copies {
                 let sides: Option<Vec<_>> =
-                    jumps.iter().map(|pc| Some((*pc, self.side_if_true(ast, *pc, range)?))).collect();
+                    jumps.iter().map(|pc| Some((*pc, self.side_if_true(file, *pc, range)?))).collect();
                 // Unless each side is certain, the copies are taken to be compiled alike.
                 branches.insert(jumps[0], sides.unwrap_or_else(|| jumps.iter().map(|pc| (*pc, false)).collect()));
             } else {
@@ -108,12 +108,12 @@ impl Program {
     }
 
     /// Whether the JUMPI at `pc` is taken when the source condition holds. Defaults to `false`, as in unoptimized code.
-    pub fn is_taken_if_true(&self, ast: &Ast, pc: u32, range: SourceRange) -> bool {
-        self.side_if_true(ast, pc, range).unwrap_or(false)
+    pub fn is_taken_if_true(&self, file: &FileSemantics, pc: u32, range: SourceRange) -> bool {
+        self.side_if_true(file, pc, range).unwrap_or(false)
     }
 
-    fn side_if_true(&self, ast: &Ast, pc: u32, (source, span): SourceRange) -> Option<bool> {
-        let of_side = |taken| self.result_of_side(ast.decision_at(span)?, source, pc, taken);
+    fn side_if_true(&self, file: &FileSemantics, pc: u32, (source, span): SourceRange) -> Option<bool> {
+        let of_side = |taken| self.result_of_side(file.decision_at(span)?, source, pc, taken);
         of_side(true).or_else(|| of_side(false).map(|result| !result))
     }
 }

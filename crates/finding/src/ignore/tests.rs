@@ -1,5 +1,5 @@
 use super::*;
-use bellwether_source::compile::{Ast, LineIndex};
+use bellwether_source::compile::{FileSemantics, LineIndex};
 use serde_json::json;
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ fn source(text: &str) -> Source {
         text: text.into(),
         lines: LineIndex::new(text),
         imports: Vec::new(),
-        ast: Arc::new(Ast::read(&json!(nodes.into_iter().flatten().collect::<Vec<_>>()))),
+        semantics: Arc::new(FileSemantics::read(&json!(nodes.into_iter().flatten().collect::<Vec<_>>()))),
         foreign: false,
         is_test: false,
     }

@@ -175,7 +175,7 @@ fn mock_function(harness: &Harness, products: &Products, call: &Transaction) -> 
     let is_declared_by_mock = || {
         harness.definition(call.call).is_some_and(|(source, span)| {
             let source = build.source(source);
-            products.support(&source.name, source.ast.contract_at(span).map_or("", |node| &node.name)).is_some()
+            products.support(&source.name, source.semantics.contract_name_at(span)).is_some()
         })
     };
     let is_of_mock = is_mock(harness, products, callee)

@@ -28,7 +28,7 @@ pub(super) fn assumption(harness: &Harness, violation: &Violation) -> Option<Ass
 
 /// Whether a production contract contains the failing code, which is then also fuzzed with real preconditions.
 fn has_real_caller(build: &Build, place: Place) -> bool {
-    let Some(function) = build.source(place.source).ast.function_at(place.span) else { return false };
+    let Some(function) = build.source(place.source).semantics.function_at(place.span) else { return false };
     let callers = build.contract_ids().filter(|id| !build.is_wrapper(*id)).map(|id| build.contract(id));
     let callers = callers.filter(|caller| caller.is_deployable() && !build.source(caller.source).is_test);
     let mut code = callers.flat_map(|caller| caller.runtime.map.iter().chain(&caller.creation.map));

@@ -19,7 +19,7 @@ pub(super) fn held(
     violations: &[Violation],
 ) -> Vec<SourceRange> {
     let ((source, whole), program, is_entered) = (function.definition, harness.programs.get(id), blocks.of(id));
-    let nodes = harness.build.source(source).ast.nodes.iter();
+    let nodes = harness.build.source(source).semantics.nodes.iter();
     let assertions =
         nodes.filter(|node| node.kind == NodeKind::Assert && whole.contains(node.span)).map(|node| node.span);
     let held = assertions.filter(|span| {

@@ -77,8 +77,8 @@ impl Session {
 
     /// The uncovered outcome of a branch.
     fn never(&self, program: &Program, guard: Guard, (source, span): SourceRange) -> Never {
-        let ast = &self.harness.build.source(source).ast;
-        if let Some(decision) = ast.decision_at(span) {
+        let file = &self.harness.build.source(source).semantics;
+        if let Some(decision) = file.decision_at(span) {
             let behind = program.block(guard.behind);
             let result = decision.leads_to(&program.ranges_in(behind, source), program.fails(behind));
             return match (result, decision.decider) {
@@ -91,7 +91,7 @@ impl Session {
             use NodeKind::{Arithmetic, Call, Conversion, Division, Index, Pop};
             matches!(kind, Arithmetic | Call | Conversion | Division | Index | Pop)
         };
-        let is_checked = ast.nodes.iter().any(|node| node.span == span && checks(node.kind));
+        let is_checked = file.nodes.iter().any(|node| node.span == span && checks(node.kind));
         if is_checked { Never::Succeeded } else { Never::Taken }
     }
 

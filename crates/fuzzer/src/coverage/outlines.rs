@@ -18,7 +18,9 @@ pub(crate) fn selector(harness: &Harness, id: ProgramId, definition: SourceRange
         let mut selectors = BTreeMap::new();
         for function in &outline(harness, id).functions {
             let (source, span) = function.definition;
-            if let Some(selector) = harness.build.source(source).ast.function_at(span).and_then(|node| node.selector) {
+            if let Some(selector) =
+                harness.build.source(source).semantics.function_at(span).and_then(|node| node.selector)
+            {
                 selectors.insert(function.definition, selector);
             }
         }

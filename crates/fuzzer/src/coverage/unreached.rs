@@ -77,7 +77,7 @@ impl ContractSurvey {
         };
         let function = self.functions.iter().find(is_in)?;
         let AlwaysReverted { first, at, all_there } = function.always_reverted.as_ref()?;
-        let name = &build.source(of).ast.function_at(function.definition.1)?.name;
+        let name = &build.source(of).semantics.function_at(function.definition.1)?.name;
         let place = at.map(|at| format!(" {} {}", side_of(build, at), place(build, path, line, at)));
         let place = place.unwrap_or_default();
         Some(match all_there {
@@ -89,7 +89,7 @@ impl ContractSurvey {
 
 /// Whether a call reverts "at" or "after" its last branch. Only a check reverts by itself.
 fn side_of(build: &Build, (source, span): SourceRange) -> &'static str {
-    match build.source(source).ast.decision_at(span).map(|decision| decision.decider) {
+    match build.source(source).semantics.decision_at(span).map(|decision| decision.decider) {
         Some(Decider::Condition | Decider::FirstOfTwo | Decider::Call) => "after",
         Some(Decider::Check) | None => "at",
     }

@@ -25,7 +25,7 @@ pub fn dictionary_of(harness: &Harness) -> Dictionary {
         let arithmetic = programs.arithmetic(build).of_program(programs.id(contract, Stage::Runtime));
         let boundary_words = arithmetic.map(|arithmetic| arithmetic.telling_words(constants())).unwrap_or_default();
         words.extend(constants().copied().chain(boundary_words));
-        strings.extend(&build.source(build.contract(contract).source).ast.strings);
+        strings.extend(&build.source(build.contract(contract).source).semantics.strings);
     }
     let mut dictionary = Dictionary::from_words(words);
     dictionary.insert_stranger(STRANGERS_CONTRACT);

@@ -6,7 +6,7 @@ use bellwether_evm::{
     code::{BlockId, ProgramId, Programs},
     evm::BlockSet,
 };
-use bellwether_source::compile::{Build, NodeKind, SourceId, SourceRange};
+use bellwether_source::compile::{Build, SourceId, SourceRange};
 use bellwether_world::{harness::Harness, input::CallId};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -28,7 +28,7 @@ impl EditedCode {
         let mut functions = Vec::new();
         for (id, old) in (0..).map(SourceId).zip(&before.build.sources) {
             let Some(text) = texts.get(old.name.as_str()).filter(|text| ***text != *old.text) else { continue };
-            let all = old.ast.nodes.iter().filter(|node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier));
+            let all = old.semantics.callables();
             functions.extend(all.filter(|it| !text.contains(it.span.text(&old.text))).map(|it| (id, it.span)));
         }
         Self { programs: before.programs.clone(), functions, blocks: BTreeMap::new() }

@@ -48,7 +48,7 @@ impl NewCheck {
 }
 
 fn check_around(harness: &Harness, (source, span): SourceRange) -> Option<SourceRange> {
-    let nodes = harness.build.source(source).ast.nodes.iter();
+    let nodes = harness.build.source(source).semantics.nodes.iter();
     let assertions = nodes.filter(|node| node.kind == NodeKind::Assert).map(|node| (source, node.span));
     let annotations = harness.programs.annotations().all.values().map(|annotation| annotation.range());
     assertions.chain(annotations).find(|(file, check)| *file == source && check.contains(span))

@@ -202,7 +202,7 @@ impl Results<'_> {
             let definition = harness.definition(call).map(|(source, span)| (harness.build.source(source), span));
             definition.is_some_and(|(source, span)| {
                 source.name.contains("forge-std/")
-                    || source.ast.function_at(span).is_some_and(|node| node.kind == NodeKind::Getter)
+                    || source.semantics.function_at(span).is_some_and(|node| node.kind == NodeKind::Getter)
             })
         };
         harness.is_in_assertion_mode()

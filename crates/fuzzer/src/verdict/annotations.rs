@@ -72,7 +72,7 @@ impl ContractSurvey {
         let judged = all.iter().filter_map(|(id, annotation)| {
             let (source, subject) =
                 (annotation.source, Span::new(annotation.written.anchor, annotation.written.anchor + 1));
-            let owner = build.source(source).ast.contract_at(subject).map(|it| &it.name);
+            let owner = build.source(source).semantics.contract_at(subject).map(|it| &it.name);
             let is_in_code = || {
                 self.functions
                     .iter()

@@ -96,7 +96,7 @@ fn test(build: &Arc<Build>, contract: ContractId, verdict: TestVerdict, definiti
 
 fn own_function(build: &Build, contract: ContractId, name: &str) -> Option<SourceRange> {
     let contract = build.contract(contract);
-    let mut nodes = build.source(contract.source).ast.nodes.iter();
+    let mut nodes = build.source(contract.source).semantics.nodes.iter();
     let node =
         nodes.find(|node| node.kind == NodeKind::Function && node.name == name && contract.span.contains(node.span))?;
     Some((contract.source, node.span))

@@ -19,7 +19,7 @@ impl ContractSurvey {
 
     /// Whether an `assert` in a function is new or edited, and has not had its share of the search.
     pub fn is_searching_assertion(&self, function @ (source, span): SourceRange) -> bool {
-        let nodes = self.harness.build.source(source).ast.nodes.iter();
+        let nodes = self.harness.build.source(source).semantics.nodes.iter();
         let mut assertions = nodes.filter(|node| node.kind == NodeKind::Assert && span.contains(node.span));
         self.is_searching(function) && assertions.any(|node| self.is_searching((source, node.span)))
     }
@@ -63,8 +63,8 @@ impl ContractSurvey {
         let (build, programs, id) = (&self.harness.build, &self.harness.programs, self.harness.contract);
         let runtime = programs.first_like(programs.id(id, Stage::Runtime));
         let (source, name) = build.shown_at(id);
-        let ast = &build.source(source).ast;
-        let body = ast.contract_at(name).or_else(|| ast.function_at(name)).map_or(name, |node| node.span);
+        let file = &build.source(source).semantics;
+        let body = file.contract_at(name).or_else(|| file.function_at(name)).map_or(name, |node| node.span);
         let runs_it = |test: &&Test| {
             test.contract == id
                 || test.checked.programs.contains(&runtime)
@@ -89,7 +89,7 @@ impl ContractSurvey {
         let build = &self.harness.build;
         let is_inside = |(of, inner): &SourceRange| *of == source && span.contains(*inner);
         let is_on_contract = |(of, subject): &SourceRange| {
-            build.source(*of).ast.contract_at(*subject).is_some_and(|node| node.span.start == subject.start)
+            build.source(*of).semantics.contract_at(*subject).is_some_and(|node| node.span.start == subject.start)
         };
         let held = annotations.iter().filter(|annotation| annotation.verdict.is_held());
         let subjects = Vec::from_iter(held.map(|annotation| (annotation.range.0, annotation.subject)));
@@ -115,7 +115,7 @@ impl ContractSurvey {
 
     /// Whether a function is external, and no view.
     fn can_change_state(&self, (source, span): SourceRange) -> bool {
-        let selector = self.harness.build.source(source).ast.function_at(span).and_then(|node| node.selector);
+        let selector = self.harness.build.source(source).semantics.function_at(span).and_then(|node| node.selector);
         let function = selector.and_then(|selector| self.harness.interface().by_selector(selector));
         function.is_some_and(|function| function.can_change_state())
     }

@@ -84,7 +84,7 @@ impl History {
         let mut edits = BTreeSet::new();
         for (id, source) in (0..).map(SourceId).zip(&build.sources).filter(|(_, source)| is_production(source)) {
             let before = texts.get(&source.name).map_or("", |text| text);
-            let nodes = source.ast.nodes.iter().filter(|_| *before != *source.text);
+            let nodes = source.semantics.nodes.iter().filter(|_| *before != *source.text);
             let functions = nodes.filter(|node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier));
             edits.extend(
                 functions

@@ -170,7 +170,8 @@ impl Tests {
 
 /// A function's qualified name, such as `Vault.withdraw`.
 pub(super) fn function_name(build: &Build, (source, span): SourceRange) -> String {
-    let ast = &build.source(source).ast;
-    let name = ast.function_at(span).map(|it| it.name.as_str()).filter(|it| !it.is_empty()).unwrap_or("constructor");
-    ast.contract_at(span).map_or_else(|| name.to_owned(), |contract| format!("{}.{name}", contract.name))
+    let semantics = &build.source(source).semantics;
+    let name =
+        semantics.function_at(span).map(|it| it.name.as_str()).filter(|it| !it.is_empty()).unwrap_or("constructor");
+    semantics.contract_at(span).map_or_else(|| name.to_owned(), |contract| format!("{}.{name}", contract.name))
 }

@@ -209,7 +209,7 @@ mod tests {
             text: "".into(),
             lines: LineIndex::new(""),
             imports: Vec::new(),
-            ast: Arc::default(),
+            semantics: Arc::default(),
             foreign: false,
             is_test: false,
         };

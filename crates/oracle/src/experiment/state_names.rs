@@ -19,11 +19,11 @@ impl StateNames {
         let contract = build.contract(id);
         let lineage = Lineage::of(build, contract.source, &contract.name).contracts.into_iter();
         let bases = Vec::from_iter(lineage.filter_map(|(source, base)| {
-            let mut nodes = build.source(source).ast.nodes.iter();
+            let mut nodes = build.source(source).semantics.nodes.iter();
             Some((source, nodes.find(|node| node.kind == NodeKind::Contract && node.name == base.name)?.span))
         }));
         let functions = Vec::from_iter(bases.iter().flat_map(|(source, span)| {
-            let nodes = build.source(*source).ast.nodes.iter();
+            let nodes = build.source(*source).semantics.nodes.iter();
             let own = nodes.filter(|node| {
                 matches!(node.kind, NodeKind::Function | NodeKind::Modifier) && span.contains(node.span)
             });
@@ -33,13 +33,13 @@ impl StateNames {
         let all =
             Vec::from_iter(layout.fields.iter().chain(layout.namespaces.values().flatten()).filter(|it| !it.is_gap()));
         let owner = |field: &StorageField| {
-            field.declaration.and_then(|(source, span)| Some(&build.source(source).ast.contract_at(span)?.name))
+            field.declaration.and_then(|(source, span)| Some(&build.source(source).semantics.contract_at(span)?.name))
         };
         let named = all.iter().filter_map(|field| {
             let namesakes = Vec::from_iter(all.iter().filter(|it| it.name == field.name).map(|it| owner(it)));
             let (source, span) = field.declaration?;
             // A public variable may implement an interface's function.
-            let is_public = build.source(source).ast.function_at(span).is_some();
+            let is_public = build.source(source).semantics.function_at(span).is_some();
             let mut named = StorageField::clone(field);
             if namesakes.len() > 1 || !is_public && functions.contains(&&*field.name) {
                 if namesakes.iter().filter(|namesake| **namesake == owner(field)).count() != 1 {
@@ -57,7 +57,7 @@ impl StateNames {
     pub fn definition<'a>(&self, build: &'a Build, function: &Function) -> Option<(SourceId, &'a Node)> {
         let selector = Some(function.selector().0);
         self.bases.iter().rev().find_map(|(source, span)| {
-            let mut nodes = build.source(*source).ast.nodes.iter();
+            let mut nodes = build.source(*source).semantics.nodes.iter();
             Some((*source, nodes.find(|node| node.selector == selector && span.contains(node.span))?))
         })
     }

@@ -100,7 +100,7 @@ pub fn survives_capping(lab: &mut Lab<'_>, bits: usize, calls: Vec<Transaction>,
 
 /// Whether the operation is an unsigned subtraction in a check such as `a - b >= 0`, which always holds.
 fn always_holds(harness: &Harness, place: Place) -> bool {
-    let operations = &harness.build.source(place.source).ast.operations;
+    let operations = &harness.build.source(place.source).semantics.operations;
     operations.iter().any(|operation| operation.always_holds && operation.span == place.span)
 }
 

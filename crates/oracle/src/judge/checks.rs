@@ -480,9 +480,9 @@ fn block_of_expression(lab: &Lab<'_>, failure: &Failure, place: Place) -> Option
     }
 
     // Code that the optimizer has merged has the range of another expression of the same kind.
-    let expression = build.source(place.source).ast.nodes.iter().rfind(|node| node.span == place.span)?;
+    let expression = build.source(place.source).semantics.nodes.iter().rfind(|node| node.span == place.span)?;
     last_block_with(program, failure, &|(source, span)| {
-        build.source(source).ast.smallest(span, |node| node.kind == expression.kind).is_some()
+        build.source(source).semantics.smallest(span, |node| node.kind == expression.kind).is_some()
     })
 }
 

@@ -251,9 +251,9 @@ fn decides(lab: &Lab<'_>, id: InstanceId, selector: [u8; 4]) -> bool {
     let is_it = |call: &&CallId| call.target == id && calls.function(**call).selector == Some(selector);
     let definition = calls.calls().iter().find(is_it).and_then(|call| lab.harness.definition(*call));
     definition.is_some_and(|(source, span)| {
-        let ast = &lab.harness.build.source(source).ast;
-        let mut modifiers = ast.nodes.iter().filter(|node| node.kind == NodeKind::Invocation);
-        ast.decisions.iter().any(|decision| span.contains(decision.span))
+        let file = &lab.harness.build.source(source).semantics;
+        let mut modifiers = file.nodes_of(NodeKind::Invocation);
+        file.decisions.iter().any(|decision| span.contains(decision.span))
             || modifiers.any(|modifier| span.contains(modifier.span))
     })
 }

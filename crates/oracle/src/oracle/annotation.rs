@@ -108,5 +108,5 @@ fn failure(programs: &Programs, check: &Check) -> Option<(Place, Cause)> {
 fn range_of(harness: &Harness, write: SlotWrite) -> Option<SourceRange> {
     let (program, pc) = write.at?;
     let (source, span) = harness.programs.get(program).range(pc)?;
-    Some((source, harness.build.source(source).ast.smallest(span, |node| node.kind == NodeKind::Write)?.span))
+    Some((source, harness.build.source(source).semantics.smallest(span, |node| node.kind == NodeKind::Write)?.span))
 }

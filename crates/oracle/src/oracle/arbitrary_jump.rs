@@ -22,7 +22,7 @@ use bellwether_evm::{
     code::Programs,
     evm::{FailureKind, Instruments},
 };
-use bellwether_source::compile::{Build, SourceId};
+use bellwether_source::compile::Build;
 use bellwether_world::world::is_deployer;
 
 const META: OracleMeta = oracle_meta!("arbitrary-jump", "Arbitrary jump");
@@ -48,9 +48,11 @@ impl Oracle for ArbitraryJump {
     }
 
     fn needs_on(&self, build: &Build, _: &Programs) -> Needs {
-        let semantics = build.semantics();
-        let mut sources = (0..build.sources.len() as u32).map(SourceId);
-        if sources.any(|source| semantics.may_have_function_pointers(source)) { self.needs() } else { Needs::default() }
+        if build.sources.iter().all(|source| source.semantics.lacks_function_pointers) {
+            Needs::default()
+        } else {
+            self.needs()
+        }
     }
 
     fn after_transaction(&self, execution: &Execution<'_>, violations: &mut Violations<'_>) {

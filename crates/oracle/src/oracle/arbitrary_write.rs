@@ -28,7 +28,7 @@ use bellwether_evm::{
     code::ProgramId,
     evm::{CallKind, FailureKind, Instruments, Observation, WriteWatch},
 };
-use bellwether_source::compile::{Ast, Node, NodeKind};
+use bellwether_source::compile::{FileSemantics, Node, NodeKind};
 
 const META: OracleMeta = oracle_meta!("arbitrary-write", "Arbitrary storage write");
 
@@ -46,8 +46,8 @@ fn proves(kind: CallKind, slot: U256, word: U256) -> bool {
 
 /// Narrows an assembly block to its only write, since via-IR source maps have only the block. Otherwise returns
 /// `outer`.
-fn only_inside<'a>(ast: &'a Ast, outer: &'a Node) -> &'a Node {
-    let mut inside = ast
+fn only_inside<'a>(file: &'a FileSemantics, outer: &'a Node) -> &'a Node {
+    let mut inside = file
         .nodes
         .iter()
         .filter(|node| node.kind == NodeKind::Write && node.span != outer.span && outer.span.contains(node.span));

@@ -44,8 +44,9 @@ pub(super) fn report(
         if fails {
             let place = helper_call(harness, execution, failure, place).unwrap_or(place);
             // `emit AssertionFailed(…); assert(false);` is one assertion, written for both tools.
-            let function =
-                |it: Place| (it.source, harness.build.source(it.source).ast.function_at(it.span).map(|node| node.span));
+            let function = |it: Place| {
+                (it.source, harness.build.source(it.source).semantics.function_at(it.span).map(|node| node.span))
+            };
             failed.pop_if(|(_, event, before)| {
                 (*before, cause) == (Cause::Event, Cause::Panic(0x01))
                     && *event != place
@@ -64,7 +65,7 @@ pub(super) fn report(
 fn helper_call(harness: &Harness, execution: &Execution<'_>, failure: &Failure, place: Place) -> Option<Place> {
     let (source, program) = (harness.build.source(place.source), harness.programs.get(failure.program));
     let helper =
-        source.ast.function_at(place.span).filter(|it| it.kind == NodeKind::Function && it.selector.is_none())?;
+        source.semantics.function_at(place.span).filter(|it| it.kind == NodeKind::Function && it.selector.is_none())?;
     let check = harness.build.semantics().at((place.source, place.span));
     let always_fails =
         check.descendants().filter_map(|node| node.as_call()).any(|call| match call.callee.last_name() {
@@ -80,7 +81,8 @@ fn helper_call(harness: &Harness, execution: &Execution<'_>, failure: &Failure, 
     };
     let call = visited().rev().find_map(|block| {
         let jump = program.element(program.block(block).last).filter(|element| element.jump == Jump::In)?;
-        let node = harness.build.source(jump.source?).ast.smallest(jump.span, |node| node.kind == NodeKind::Call)?;
+        let node =
+            harness.build.source(jump.source?).semantics.smallest(jump.span, |node| node.kind == NodeKind::Call)?;
         let place = Place { source: jump.source?, span: node.span, kind: PlaceKind::Span };
         (node.span == jump.span && node.name == helper.name).then_some((block, place))
     });

@@ -196,7 +196,7 @@ fn called_for<'a>(
     let way = failure.history.iter().rev().take(MAX_BLOCKS_BACK).map(|block| program.block(*block).last);
     let calls = way.filter(|pc| program.element(*pc).is_some_and(|element| element.jump == Jump::In));
     calls.filter_map(|pc| program.range(pc)).find_map(|(source, span)| {
-        let operations = build.source(source).ast.operations.iter();
+        let operations = build.source(source).semantics.operations.iter();
         let is_it = |known: &&Operation| known.side_of == Some(span) && (known.kind, known.ty) == sought;
         let mut sides = operations.filter(is_it);
         sides.next().filter(|_| sides.next().is_none()).map(|operation| (source, operation))
@@ -213,7 +213,7 @@ fn caller_of_helper(
     let mut jumps = failure.history.iter().rev().map(|block| program.block(*block).last);
     let is_call = |pc: &u32| program.is_in_source(*pc) && program.element(*pc).is_some_and(|it| it.jump == Jump::In);
     let (source, span) = program.range(jumps.find(is_call)?)?;
-    let operations = build.source(source).ast.operations.iter();
+    let operations = build.source(source).semantics.operations.iter();
     let is_it = |it: &&Operation| (it.kind, it.ty) == sought && (it.span.contains(span) || it.within == Some(span));
     let operation = operations.filter(is_it).min_by_key(|operation| operation.span.len())?;
     (!build.source(source).foreign).then_some((source, operation.span))
@@ -240,7 +240,7 @@ fn place(build: &Build, programs: &Programs, failure: &Failure) -> Option<Place>
     let own = functions.iter().filter(|(source, _)| !build.source(*source).foreign);
     let (source, function) =
         own.max_by_key(|(source, span)| *source == contract.source && contract.span.contains(*span))?;
-    let operations = build.source(*source).ast.operations.iter();
+    let operations = build.source(*source).semantics.operations.iter();
     let is_it = |known: &&Operation| known.unchecked && (known.kind, known.ty) == (kind, ty);
     let mut inside = operations.filter(|known| is_it(known) && function.contains(known.span));
     let only = inside.next().filter(|_| inside.next().is_none());

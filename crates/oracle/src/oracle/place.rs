@@ -28,7 +28,7 @@ use bellwether_evm::{
     code::{BlockId, ProgramId},
     evm::{Failure, FailureKind},
 };
-use bellwether_source::compile::{Ast, Jump, Node, NodeKind, SourceRange};
+use bellwether_source::compile::{FileSemantics, Jump, Node, NodeKind, SourceRange};
 use bellwether_syntax::Syntax;
 use std::collections::BTreeMap;
 
@@ -54,7 +54,7 @@ pub(super) struct Sought<'a> {
     /// Whether the failing instruction is part of the expression. Otherwise the expression precedes the failing block.
     pub(super) includes_instruction: bool,
     /// Narrows the match where the source map is too coarse.
-    pub(super) narrow: for<'n> fn(&'n Ast, &'n Node) -> &'n Node,
+    pub(super) narrow: for<'n> fn(&'n FileSemantics, &'n Node) -> &'n Node,
 }
 
 /// A cache of locations. The same path to the same instruction always gives the same location.
@@ -175,13 +175,13 @@ fn locate(execution: &Execution<'_>, failure: &Failure, sought: &Sought<'_>) -> 
     let way: Vec<(SourceRange, usize)> =
         own.into_iter().chain(before).filter_map(|(pc, later)| Some((program.range(pc)?, later))).collect();
     for ((source, span), later) in &way {
-        let ast = &execution.build.source(*source).ast;
-        if let Some(node) = ast.smallest(*span, fits) {
+        let file = &execution.build.source(*source).semantics;
+        if let Some(node) = file.smallest(*span, fits) {
             if node.kind == NodeKind::Assert && has_passed(execution, failure, (*source, node.span), *later) {
-                let function = ast.function_at(node.span).unwrap_or(node);
+                let function = file.function_at(node.span).unwrap_or(node);
                 return Some((Located { range: (*source, function.span), kind: None }, *later));
             }
-            let node = (sought.narrow)(ast, node);
+            let node = (sought.narrow)(file, node);
             // Before 0.6 the AST has only the whole assembly block, while the source map has the instruction.
             let is_assembly =
                 matches!(execution.build.semantics().at((*source, node.span)).syntax(), Syntax::Assembly(_));
@@ -194,12 +194,12 @@ fn locate(execution: &Execution<'_>, failure: &Failure, sought: &Sought<'_>) -> 
     // else the function.
     let called = |node: &Node| node.selector.is_some() && node.selector == failure.selector;
     for ((source, span), later) in &way {
-        let ast = &execution.build.source(*source).ast;
-        let of_contract = ast.contract_at(*span);
+        let file = &execution.build.source(*source).semantics;
+        let of_contract = file.contract_at(*span);
         let by_selector =
-            || ast.nodes.iter().find(|node| called(node) && of_contract.is_some_and(|of| of.span.contains(node.span)));
-        let Some(function) = ast.function_at(*span).or_else(by_selector) else { continue };
-        let mut inside = ast.nodes.iter().filter(|node| function.span.contains(node.span) && fits(node));
+            || file.nodes.iter().find(|node| called(node) && of_contract.is_some_and(|of| of.span.contains(node.span)));
+        let Some(function) = file.function_at(*span).or_else(by_selector) else { continue };
+        let mut inside = file.nodes.iter().filter(|node| function.span.contains(node.span) && fits(node));
         let (span, kind) = match (inside.next(), inside.next()) {
             (Some(node), None) => (node.span, Some(node.kind)),
             _ => (function.span, None),

@@ -94,7 +94,7 @@ impl Oracle for SlotCollision {
         };
 
         let (source, span) = written;
-        let is_named = code.build.source(source).ast.declared(span).is_some();
+        let is_named = code.build.source(source).semantics.declared(span).is_some();
 
         let overwriting = Overwriting {
             variable: (rival.declaration, rival.part),
@@ -165,7 +165,7 @@ impl<'a> BuildCode<'a> {
         let found = self.recent_ranges(failure).find_map(|range| {
             let stores = raw.iter().flat_map(|raw| &raw.stores).filter(|store| self.is_store_at(write, **store, range));
             let calls = raw.iter().flat_map(|raw| &raw.calls).filter(|call| **call == range);
-            let members = self.build.source(range.0).ast.placements.members.iter();
+            let members = self.build.source(range.0).semantics.placements.members.iter();
             let is_it = |member: &&MemberWrite| {
                 let is_owner = |owner: &SlotOwner| owner.is_member(&member.structure, &member.member);
                 member.span.contains(range.1) && owners.iter().any(is_owner)
@@ -186,7 +186,7 @@ impl<'a> BuildCode<'a> {
     /// The assembly stores of a source that match the write's kind, persistent or transient.
     fn stores(&self, source: SourceId, write: &PlacedWrite) -> impl Iterator<Item = &'a RawAccess> {
         let is_transient = write.is_transient;
-        let accesses = self.build.source(source).ast.placements.accesses.iter();
+        let accesses = self.build.source(source).semantics.placements.accesses.iter();
         accesses.filter(move |access| access.stores && access.is_transient == is_transient)
     }
 
@@ -249,7 +249,7 @@ impl<'a> BuildCode<'a> {
         let root = write.derivation?.root;
         let seed = claims.seeds.iter().find(|(_, word)| *word == root).map(|(range, _)| *range);
         if let Some((source, span)) = seed
-            && let Some((name, _)) = self.build.source(source).ast.declared(span)
+            && let Some((name, _)) = self.build.source(source).semantics.declared(span)
             && is_named_after(name, &rival.part.name)
         {
             return None;
@@ -263,7 +263,7 @@ impl<'a> BuildCode<'a> {
         // A constant that another contract only loads from may be an alias.
         let is_beside = |declaration: SourceRange| {
             let contract = |(source, span): SourceRange| {
-                (source, self.build.source(source).ast.contract_at(span).map(|it| it.span))
+                (source, self.build.source(source).semantics.contract_at(span).map(|it| it.span))
             };
             raw.stated.constant.is_some_and(|constant| contract(constant) == contract(declaration))
         };
@@ -290,7 +290,7 @@ impl<'a> BuildCode<'a> {
 
     /// The intended target of the write at a location.
     fn written(&self, claims: &'a ProgramClaims, place: Place, write: &PlacedWrite) -> Option<WriteTarget<'a>> {
-        let placements = &self.build.source(place.source).ast.placements;
+        let placements = &self.build.source(place.source).semantics.placements;
         let is_raw = placements.accesses.iter().any(|access| access.stores && access.span == place.span);
         let is_inside = |(source, span): &SourceRange| *source == place.source && place.span.contains(*span);
         let is_it = |raw: &&RawSlot| {
@@ -315,7 +315,7 @@ impl<'a> BuildCode<'a> {
 
     /// The slot expression of the write at a location.
     fn written_slot(&self, place: Place) -> SourceRange {
-        let Placements { accesses, members, .. } = &self.build.source(place.source).ast.placements;
+        let Placements { accesses, members, .. } = &self.build.source(place.source).semantics.placements;
         let store =
             accesses.iter().find(|access| access.stores && access.span == place.span).map(|store| store.written);
         let target = || members.iter().find(|member| member.span == place.span).map(|member| member.target);

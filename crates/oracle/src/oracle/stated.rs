@@ -89,7 +89,7 @@ impl PropertyRun<'_> {
 
     /// The name of the function that the call at exactly this range calls.
     fn callee_name(&self, (source, span): SourceRange) -> Option<&str> {
-        let nodes = &self.build().source(source).ast.nodes;
+        let nodes = &self.build().source(source).semantics.nodes;
         nodes.iter().find(|node| node.span == span && node.kind == NodeKind::Call).map(|node| node.name.as_str())
     }
 
@@ -128,7 +128,7 @@ impl PropertyRun<'_> {
     }
 
     fn assertions_in(&self, (source, function): SourceRange) -> impl Iterator<Item = SourceRange> {
-        let nodes = self.build().source(source).ast.nodes.iter();
+        let nodes = self.build().source(source).semantics.nodes.iter();
         let inside = nodes.filter(move |node| function.contains(node.span) && node.kind == NodeKind::Call);
         inside.filter(|node| node.name.starts_with("assert")).map(move |node| (source, node.span))
     }
@@ -213,8 +213,8 @@ impl PropertyRun<'_> {
                 .path(frame, blocks.iter().rposition(|it| *it == block).filter(|_| !self.is_truncated()).unwrap_or(0))
         });
         let Some(path) = paths.next() else { return Some((self.file, mapped)) };
-        let ast = &self.build().source(self.file).ast;
-        let check = ast.smallest(mapped, |node| matches!(node.kind, NodeKind::Call | NodeKind::Assert));
+        let semantics = &self.build().source(self.file).semantics;
+        let check = semantics.smallest(mapped, |node| matches!(node.kind, NodeKind::Call | NodeKind::Assert));
         let at =
             Located { range: (self.file, check.map_or(mapped, |node| node.span)), kind: check.map(|node| node.kind) };
         let original = MergedCode::default().original(&path, at);
@@ -222,7 +222,7 @@ impl PropertyRun<'_> {
             return Some((self.file, mapped));
         }
         let (source, span) = original.range;
-        Some((source, self.build().source(source).ast.decision_at(span)?.condition))
+        Some((source, self.build().source(source).semantics.decision_at(span)?.condition))
     }
 }
 

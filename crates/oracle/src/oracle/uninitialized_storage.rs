@@ -42,7 +42,7 @@ impl Oracle for UninitializedStorage {
 
     fn needs_on(&self, build: &Build, _: &Programs) -> Needs {
         let every_transaction = build.contracts.iter().any(|contract| is_affected(contract))
-            && build.sources.iter().any(|source| source.ast.uninitialized_writes().next().is_some());
+            && build.sources.iter().any(|source| !source.semantics.uninitialized_writes.is_empty());
         Needs { every_transaction, ..Needs::default() }
     }
 
@@ -77,10 +77,10 @@ pub fn overwritten(build: &Build, programs: &Programs, before: &Snapshot, write:
     // The compiler's code for `push` has no location of its own.
     let end = program.instructions.partition_point(|instruction| instruction.pc <= pc);
     let (source, span) = program.instructions[..end].iter().rev().find_map(|it| program.range(it.pc))?;
-    let ast = &build.source(source).ast;
-    let statement = ast.uninitialized_writes().find(|statement| statement.contains(span))?;
+    let file = &build.source(source).semantics;
+    let statement = *file.uninitialized_writes.iter().find(|statement| statement.contains(span))?;
     // In `item.id = next++`, the inner write goes directly to `next`, not through the pointer.
-    ast.smallest(span, |node| node.kind == NodeKind::Write).filter(|node| node.span == statement)?;
+    file.smallest(span, |node| node.kind == NodeKind::Write).filter(|node| node.span == statement)?;
     let changed = before.slot(write.address, write.slot) ^ write.value;
     let parts = programs.layout(build, program.contract)?.parts_in(write.slot, None);
     Some((Place::of(build, source, statement), parts.into_iter().find(|part| !(part.mask & changed).is_zero())?))

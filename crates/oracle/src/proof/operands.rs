@@ -73,7 +73,7 @@ pub(crate) fn of_assertion(
     (path, branch): (&[BlockId], &Branch),
     assertion: SourceRange,
 ) -> Option<[ComparedWord; 2]> {
-    let condition = build.source(assertion.0).ast.decision_at(assertion.1)?.condition;
+    let condition = build.source(assertion.0).semantics.decision_at(assertion.1)?.condition;
     let end = path.iter().rposition(|id| program.block(*id).exit == Exit::Branch)?;
     let jumped = program.block_behind(path[end]) != path.get(end + 1).copied();
     if (program.block(path[end]).last, jumped) != (branch.pc, branch.taken) {
@@ -92,7 +92,7 @@ pub(crate) fn of_assertion(
         |it: &&Instruction| matches!(it.opcode, opcode::POP | opcode::JUMPDEST | opcode::PUSH0..=opcode::SWAP16);
     let last = since_last_branch().rev().filter(|it| !is_stack(it)).find(|it| program.is_in_source(it.pc))?;
     let (source, span) = program.range(last.pc)?;
-    let check = build.source(source).ast.smallest(span, |node| node.kind == NodeKind::Assert)?;
+    let check = build.source(source).semantics.smallest(span, |node| node.kind == NodeKind::Assert)?;
     let after = path[end + 1..].iter().flat_map(|id| program.instructions_of(program.block(*id)));
     let mut after =
         after.filter(|it| !is_stack(it) && program.is_in_source(it.pc)).filter_map(|it| program.range(it.pc));

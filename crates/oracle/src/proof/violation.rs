@@ -41,7 +41,7 @@ impl Place {
     /// The location of a range. Its kind is `Function` if the range is exactly a function's.
     pub(crate) fn of(build: &Build, source: SourceId, span: Span) -> Self {
         let is_whole = |node: &Node| node.span == span && node.kind != NodeKind::Getter;
-        let is_function = build.source(source).ast.function_at(span).is_some_and(is_whole);
+        let is_function = build.source(source).semantics.function_at(span).is_some_and(is_whole);
         Self { source, span, kind: if is_function { PlaceKind::Function } else { PlaceKind::Span } }
     }
 
@@ -59,7 +59,7 @@ impl Place {
 
     /// Whether an interface of the build declares the enclosing function, so that other contracts call it.
     pub fn is_in_function_of_interface(self, build: &Build) -> bool {
-        let function = build.source(self.source).ast.function_at(self.span);
+        let function = build.source(self.source).semantics.function_at(self.span);
         let Some(selector) = function.and_then(|function| function.selector) else { return false };
         let mut interfaces = build.contracts.iter().filter(|contract| contract.kind == ContractKind::Interface);
         interfaces.any(|interface| interface.abi.functions().any(|declared| declared.selector() == selector))
@@ -70,8 +70,8 @@ impl Place {
         let source = build.source(self.source);
         PlaceNames {
             file: &source.name,
-            contract: source.ast.contract_at(self.span).map_or("", |node| &node.name),
-            function: source.ast.function_at(self.span).map_or("", |node| &node.name),
+            contract: source.semantics.contract_name_at(self.span),
+            function: source.semantics.function_name_at(self.span),
             expression: self.span.text(&source.text),
         }
     }

@@ -182,8 +182,8 @@ impl Suggestion {
         Some(Self {
             file: source.name.clone(),
             line: source.lines.line(span.start),
-            contract: source.ast.contract_at(span)?.name.clone(),
-            function: source.ast.function_at(span).map(|it| it.name.clone()),
+            contract: source.semantics.contract_at(span)?.name.clone(),
+            function: source.semantics.function_at(span).map(|it| it.name.clone()),
             kind,
             comment: format!("{slashes} {annotation}"),
             annotation,

@@ -15,7 +15,8 @@ use std::collections::BTreeSet;
 pub(super) fn bounds(build: &Build, id: ContractId, terms: &mut Terms) -> BTreeSet<Comparison> {
     let (semantics, mut bounds) = (build.semantics(), BTreeSet::new());
     for (source, base) in terms.names.bases.clone() {
-        for decision in build.source(source).ast.decisions.iter().filter(|decision| base.contains(decision.span)) {
+        for decision in build.source(source).semantics.decisions.iter().filter(|decision| base.contains(decision.span))
+        {
             let condition = semantics.at((source, decision.condition));
             // A private variable is read through its getter.
             let used = semantics.references(condition.enclosing_function());

@@ -37,8 +37,8 @@ pub(super) fn quotes(build: &Build, id: ContractId, names: &StateNames) -> Vec<Q
             (&given.ty, &given.internal_type) == (&it.ty, &it.internal_type) && !given.name.is_empty()
         };
         // The annotation stands in the function's contract, which must have the view.
-        let owner =
-            build.find_contract(&build.source(source).name, &build.source(source).ast.contract_at(node.span)?.name)?;
+        let owner = build
+            .find_contract(&build.source(source).name, &build.source(source).semantics.contract_at(node.span)?.name)?;
         let mut views = Vec::from_iter(numeric().filter(|view| {
             matches!(view.state_mutability, View | Pure)
                 && (1..=action.inputs.len()).contains(&view.inputs.len())

@@ -11,7 +11,7 @@ use super::{
     standard_json,
 };
 use crate::project::{FileRole, Project};
-use bellwether_syntax::{ContractKind, LineIndex, NodeKind};
+use bellwether_syntax::{ContractKind, LineIndex};
 use semver::Version;
 use serde_json::Value;
 use std::{
@@ -97,7 +97,7 @@ impl Assembler {
                 text: file.text.clone(),
                 lines: LineIndex::new(&file.text),
                 imports: file.imports.iter().filter_map(|name| numbers.get(name.as_str()).copied()).collect(),
-                ast: output.file.ast.clone(),
+                semantics: output.file.semantics.clone(),
                 foreign: file.foreign || role != FileRole::Contract,
                 is_test: role == FileRole::Test || role == FileRole::Script && graph.optional.contains(name),
             }));
@@ -164,14 +164,12 @@ fn contract(
     let empty = Value::Null;
     let part = |path: &str| json.pointer(path).unwrap_or(&empty);
     let deployed = part("/evm/deployedBytecode");
-    let definition = compiled.ast.nodes.iter().find(|node| node.kind == NodeKind::Contract && node.name == name);
-    let kind =
-        compiled.ast.contract_kinds.iter().find(|(of, _)| of == name).map_or(ContractKind::Contract, |(_, kind)| *kind);
+    let declared = compiled.semantics.contract(name);
     Ok(Contract {
         name: name.to_owned(),
         source,
-        span: definition.map(|node| node.span).unwrap_or_default(),
-        kind,
+        span: declared.map(|contract| contract.span).unwrap_or_default(),
+        kind: declared.map_or(ContractKind::Contract, |contract| contract.kind),
         abi: serde_json::from_value(part("/abi").clone())?,
         creation: standard_json::read_bytecode(part("/evm/bytecode"), sources, pinned),
         runtime: standard_json::read_bytecode(deployed, sources, pinned),

@@ -6,7 +6,7 @@ use super::{annotations::Annotations, code_generation::CodeGeneration, derived::
 use crate::project::{PropertyConfigs, TestConfig, ToolSettings, read_bytes};
 use alloy_json_abi::JsonAbi;
 use alloy_primitives::{Address, Bytes};
-use bellwether_syntax::{Ast, ContractKind, LineIndex, Span, file_semantics::FileSemantics, tokens::find_word};
+use bellwether_syntax::{ContractKind, LineIndex, Span, file_semantics::FileSemantics, tokens::find_word};
 pub use bellwether_syntax::{SourceId, SourceRange};
 use foundry_compilers::artifacts::{EvmVersion, StorageLayout};
 use parking_lot::Mutex;
@@ -48,8 +48,7 @@ pub struct Build {
     pub later: BTreeSet<String>,
     pub(super) tools: Arc<ToolSettings>,
     pub(super) annotations: Arc<Annotations>,
-    /// One for each source.
-    pub(super) file_semantics: Vec<Arc<FileSemantics>>,
+
     pub(super) on_demand: Option<Box<dyn MoreContracts>>,
     pub(super) slow_compilers: Vec<String>,
     /// The last mode that any file needed after "stack too deep"; `Configured` if none did.
@@ -217,8 +216,8 @@ pub struct Source {
     pub lines: LineIndex,
     /// The files that it imports directly.
     pub imports: Vec<SourceId>,
-    /// Its syntax tree; empty where this compiler version gives none.
-    pub ast: Arc<Ast>,
+    /// Its part of the semantic model.
+    pub semantics: Arc<FileSemantics>,
     /// Whether it is a dependency or a test, so that its contracts are not fuzzed themselves.
     pub foreign: bool,
     /// Whether it is a test file.

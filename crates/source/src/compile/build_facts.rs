@@ -7,7 +7,6 @@ use super::{
     code_generation::CodeGeneration,
 };
 use crate::project::{Project, ToolSettings};
-use bellwether_syntax::file_semantics::FileSemantics;
 use std::{any::Any, collections::BTreeSet, sync::Arc};
 
 /// Bounds the memory for artifact names that a fuzz test builds from its input.
@@ -37,10 +36,6 @@ impl Build {
     /// Whether any file was "stack too deep" with the project's settings, and compiled with the optimizer or via-IR instead.
     pub fn was_stack_too_deep(&self) -> bool {
         self.fallback > CodeGeneration::Configured
-    }
-
-    pub(super) fn file_semantics(&self, source: SourceId) -> Option<&FileSemantics> {
-        self.file_semantics.get(source.0 as usize).map(Arc::as_ref)
     }
 
     /// The annotations that are not checked because of an error, each with the message.

@@ -18,7 +18,7 @@ use std::{
 pub(super) const PACKAGES: &str = "solc";
 
 /// The version of the folder's layout and of an entry's first line.
-const FORMAT_VERSION: &str = "33";
+const FORMAT_VERSION: &str = "34";
 /// A hash of the Rust code that produces a [`CompiledFile`], from `build.rs`. An entry with another hash is a cache
 /// miss.
 const CODE_HASH: &str = env!("BELLWETHER_CODE_HASH");

@@ -4,11 +4,7 @@
 use super::build::Diagnostic;
 use crate::spec::{AnnotationId, Operand};
 use alloy_primitives::B256;
-use bellwether_syntax::{
-    Ast,
-    file_semantics::FileSemantics,
-    tree::{StoredTree, Tree},
-};
+use bellwether_syntax::file_semantics::FileSemantics;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -22,9 +18,6 @@ pub(super) type Results = Vec<(AnnotationId, Result<Vec<Operand>, String>)>;
 pub(super) struct CompiledFile {
     /// The names of this source and its transitive imports, by their file ids in the source maps.
     pub(super) ids: BTreeMap<u32, String>,
-    /// The syntax tree.
-    pub(super) ast: Arc<Ast>,
-    #[serde(default)]
     pub(super) semantics: Arc<FileSemantics>,
     /// The compiler's output for each contract, if code was asked for.
     pub(super) contracts: BTreeMap<String, Value>,
@@ -60,7 +53,7 @@ impl Default for CompiledFile {
     fn default() -> Self {
         Self {
             ids: BTreeMap::new(),
-            ast: Arc::default(),
+
             semantics: Arc::default(),
             contracts: BTreeMap::new(),
             warnings: Vec::new(),
@@ -75,15 +68,13 @@ impl Default for CompiledFile {
 impl CompiledFile {
     /// Takes a source's part out of the compiler's output.
     pub(super) fn read(output: &mut Value, name: &str, ids: BTreeMap<u32, String>, warnings: Vec<Diagnostic>) -> Self {
-        let (tree, stored) = StoredTree::of_json(&output["sources"][name]["ast"]);
-        let semantics = Arc::new(FileSemantics::read(Tree::new(&tree), stored));
-        let ast = Arc::new(Ast::of(Tree::new(&tree)));
+        let semantics = Arc::new(FileSemantics::read(&output["sources"][name]["ast"]));
         let contracts = output.get_mut("contracts").and_then(|contracts| contracts.get_mut(name)).map(Value::take);
         let contracts = match contracts {
             Some(Value::Object(contracts)) => contracts.into_iter().collect(),
             _ => BTreeMap::new(),
         };
-        Self { ids, ast, semantics, contracts, warnings, ..Self::default() }
+        Self { ids, semantics, contracts, warnings, ..Self::default() }
     }
 
     /// The names of the sources whose libraries its code is linked to.

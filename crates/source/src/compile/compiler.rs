@@ -275,7 +275,7 @@ impl Compiler {
             format!("{}: {what}", and_others(first, files.len()))
         };
         let keys = compiled.values().map(|output| output.key.clone()).chain(later.iter().cloned()).collect();
-        let semantics = compiled.values().map(|output| output.file.semantics.clone()).collect();
+
         let parts = CompiledProject {
             id: build_id(project, self.trusted, &keys),
             diagnostics,
@@ -291,7 +291,7 @@ impl Compiler {
         Build {
             tools: tools.into(),
             annotations: annotations.into(),
-            file_semantics: semantics,
+
             on_demand: Some(Box::new(self.on_demand(project, graph))),
             slow_compilers: self.toolchain.slow_compilers(),
             fallback,

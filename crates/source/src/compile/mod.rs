@@ -71,7 +71,7 @@ pub use crate::spec::{AnnotationFix, NameKind, annotation_completions};
 pub use annotations::{Annotations, Compiled as CompiledAnnotation};
 pub use artifacts::has_rewritten_tests;
 pub use bellwether_syntax::{
-    AddressFlow, Ast, Comments, ContractDeclaration, ContractKind, Decider, Decision, Declarations, Enum, Holder,
+    AddressFlow, Comments, ContractDeclaration, ContractKind, Decider, Decision, Declarations, FileSemantics, Holder,
     IntegerType, LineIndex, MemberWrite, Node, NodeKind, Operation, OperationKind, Parameters, Placements,
     PointerPlacement, RawAccess, SlotCall, SlotConstant, SlotExpression, SlotMention, SlotOperator, SlotParameter,
     SlotValue, Span, StructDeclaration, StructUse, Uses, VariableDeclaration, WrittenHash, is_gap, used_as,

@@ -73,7 +73,8 @@ impl Build {
         let mut mutabilities = contract.abi.functions().map(|function| function.state_mutability);
         let acts = |base: ContractId| {
             let base = self.contract(base);
-            let mut nodes = self.source(base.source).ast.nodes.iter().filter(|node| base.span.contains(node.span));
+            let mut nodes =
+                self.source(base.source).semantics.nodes.iter().filter(|node| base.span.contains(node.span));
             nodes.any(|node| matches!(node.kind, NodeKind::Write | NodeKind::Call))
         };
         contract.kind == ContractKind::Abstract

@@ -59,9 +59,10 @@ impl Build {
         let wrapped = self.is_wrapper(id).then(|| self.source_at(&self.root.join(wrapped_file(file)))).flatten();
         let Some(wrapped) = wrapped else { return (self.contract(id).source, self.name_span(id)) };
         let source = self.source(wrapped);
-        let of_kind = |kind| source.ast.nodes.iter().filter(move |node| node.kind == kind);
+        let of_kind = |kind| source.semantics.nodes.iter().filter(move |node| node.kind == kind);
         let named = of_kind(NodeKind::Contract).find(|node| name.strip_suffix("Wrapper") == Some(&node.name));
-        let node = named.or_else(|| of_kind(NodeKind::Function).find(|it| source.ast.contract_at(it.span).is_none()));
+        let node =
+            named.or_else(|| of_kind(NodeKind::Function).find(|it| source.semantics.contract_at(it.span).is_none()));
         (wrapped, node.map(|node| source.name_in(node.span, &node.name)).unwrap_or_default())
     }
 
@@ -74,12 +75,12 @@ impl Build {
             return range;
         };
         let (wrapped, name) = self.shown_at(wrapper);
-        let exposed = source.ast.function_at(span).and_then(|function| function.name.strip_prefix("exposed_"));
+        let exposed = source.semantics.function_at(span).and_then(|function| function.name.strip_prefix("exposed_"));
         let is_exposed = |name: &str| {
             let rest = exposed.and_then(|exposed| exposed.strip_prefix(name));
             rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(MADE_BY))
         };
-        let mut later = self.source(wrapped).ast.nodes.iter().filter(|node| node.span.end > name.start);
+        let mut later = self.source(wrapped).semantics.nodes.iter().filter(|node| node.span.end > name.start);
         let function = later.find(|node| node.kind == NodeKind::Function && is_exposed(&node.name));
         (wrapped, function.map_or(name, |node| node.span))
     }

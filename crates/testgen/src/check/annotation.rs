@@ -125,7 +125,7 @@ impl<'a> Position<'a> {
             _ => None,
         };
         let source = build.source(finding.violation.place.source);
-        let around = source.ast.function_at(Span::new(annotation.anchor, annotation.anchor + 1));
+        let around = source.semantics.function_at(Span::new(annotation.anchor, annotation.anchor + 1));
         let annotated = around.filter(|it| it.span.start == annotation.anchor).map(|it| it.name.as_str());
         let annotated = annotated.or(annotation.member.as_ref().map(|member| member.name.as_str()));
         let is_of_called = called.is_some_and(|called| annotated.map_or(around.is_none(), |it| it == called.name));

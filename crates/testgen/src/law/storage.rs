@@ -77,7 +77,8 @@ impl Derivation<'_, '_> {
 
     /// The call does not change what a getter of the variable `own` returns.
     fn of_getter(&self, instance: InstanceId, own: SourceRange, written: SourceRange) -> Option<Law> {
-        let name = |(source, span): SourceRange| Some(self.last().harness.build.source(source).ast.declared(span)?.0);
+        let name =
+            |(source, span): SourceRange| Some(self.last().harness.build.source(source).semantics.declared(span)?.0);
         self.keeps_getter(instance, name(own)?, name(written))
     }
 

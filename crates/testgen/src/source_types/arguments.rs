@@ -157,7 +157,7 @@ impl SourceTypes<'_> {
             _ if leaf.is_elementary() => Some(literal),
             (Some(InternalType::Contract(_)), _) => self.cast_to_declared(owner, ty, &literal),
             (Some(InternalType::Enum { .. }), Value::Uint(number, _)) => {
-                let enums = &self.harness.build.source(self.declarer(owner, ty)?).ast.declarations.enums;
+                let enums = &self.harness.build.source(self.declarer(owner, ty)?).semantics.declarations.enums;
                 let (_, members) = enums.iter().find(|(name, _)| name == ty)?;
                 let member = members.get(usize::try_from(*number).ok()?)?;
                 self.import_type(owner, ty)?;

@@ -464,7 +464,7 @@ impl Harness {
         };
         let own = self.build.contract(self.contract_of(call.target)?);
         let inside = |span: Span| own.span.contains(span);
-        let nodes = &self.build.source(own.source).ast.nodes;
+        let nodes = &self.build.source(own.source).semantics.nodes;
         if let Some(node) = nodes.iter().find(|node| inside(node.span) && is_it(node)) {
             return Some((own.source, node.span));
         }
@@ -508,7 +508,7 @@ fn checks_signatures(build: &Build, contract: ContractId, calls: &CallTable) -> 
     calls.main().interface.functions.iter().any(|function| takes_signature(&function.inputs))
         || BTreeSet::from_iter(sources)
             .into_iter()
-            .any(|id| build.source(id).ast.nodes.iter().any(|node| node.name == "ecrecover"))
+            .any(|id| build.source(id).semantics.nodes.iter().any(|node| node.name == "ecrecover"))
 }
 
 /// The fields of a block that the programs read.

@@ -13,7 +13,7 @@ pub(crate) fn own_assertions(build: &Build, program: &Program) -> Vec<SourceRang
     let sources = build.nearest_imports(build.contract(program.contract).source);
     let mut found = Vec::new();
     for source in sources.into_iter().filter(|source| !build.source(*source).foreign) {
-        for node in build.source(source).ast.nodes.iter().filter(|node| node.kind == NodeKind::Assert) {
+        for node in build.source(source).semantics.nodes_of(NodeKind::Assert) {
             if compiled().any(|(file, span)| file == source && node.span.contains(span)) {
                 found.push((source, node.span));
             }

@@ -17,7 +17,7 @@ pub(super) fn infer_types(
 ) -> Interface {
     let (types, compiled) = (programs.contract_types(build), build.contract(contract));
     let closure = types.closure(build, compiled.source);
-    let flows: Vec<&AddressFlow> = closure.iter().map(|source| &build.source(*source).ast.addresses).collect();
+    let flows: Vec<&AddressFlow> = closure.iter().map(|source| &build.source(*source).semantics.addresses).collect();
     let of_parameter = |function: &Function, index: usize| {
         let declared = flows.iter().enumerate().flat_map(|(at, flow)| flow.functions.iter().map(move |it| (at, it)));
         let declared = declared.filter(|(_, it)| {

@@ -7,7 +7,7 @@ use bellwether_source::compile::{Build, ContractId, Node, NodeKind, SourceId, So
 pub(super) fn nodes(build: &Build, contract: ContractId) -> impl Iterator<Item = (SourceId, &Node)> {
     let own = build.contract(contract);
     Lineage::of(build, own.source, &own.name).contracts.into_iter().rev().flat_map(move |(source, base)| {
-        let nodes = &build.source(source).ast.nodes;
+        let nodes = &build.source(source).semantics.nodes;
         let whole = nodes.iter().find(|node| node.kind == NodeKind::Contract && node.name == base.name);
         let inside = nodes.iter().filter(move |node| whole.is_some_and(|whole| whole.span.contains(node.span)));
         inside.map(move |node| (source, node))

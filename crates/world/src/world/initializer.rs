@@ -66,15 +66,15 @@ pub fn initializer_modifier(build: &Build, contract: ContractId, function: &Func
 fn initializers(build: &Build, contract: ContractId) -> Vec<(Node, InitializerModifier)> {
     let mut found = Vec::new();
     for (source, base) in build.semantics().bases_of(build.contract(contract)) {
-        let ast = &build.source(source).ast;
-        for invocation in ast.nodes.iter().filter(|node| node.kind == NodeKind::Invocation) {
+        let file = &build.source(source).semantics;
+        for invocation in file.nodes_of(NodeKind::Invocation) {
             let modifier = match &*invocation.name {
                 "initializer" => InitializerModifier::Initializer,
                 "reinitializer" => InitializerModifier::Reinitializer,
                 _ => continue,
             };
-            if ast.contract_at(invocation.span).is_some_and(|around| around.name == base.name) {
-                found.extend(ast.function_at(invocation.span).map(|function| (function.clone(), modifier)));
+            if file.contract_at(invocation.span).is_some_and(|around| around.name == base.name) {
+                found.extend(file.function_at(invocation.span).map(|function| (function.clone(), modifier)));
             }
         }
     }

@@ -15,7 +15,7 @@ pub(super) fn of<'a>(
 ) -> Option<&'a EditReport> {
     let (source, span) = function.definition;
     let source = contract.harness.build.source(source);
-    let name = &source.ast.function_at(span)?.name;
+    let name = &source.semantics.function_at(span)?.name;
     // The report of the last build stands in until this one has its own.
     let is_it = |report: &&EditReport| match report.edit.source.text == source.text {
         true => span.contains(report.edit.head),

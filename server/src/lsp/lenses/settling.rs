@@ -20,9 +20,9 @@ pub(super) fn keep_earlier<'a>(mut lenses: Vec<Lens<'a>>, mut earlier: Vec<Lens<
 
 /// Identifies the code of a lens across edits: its contract, and its function with the selector, or else its first line.
 fn subject<'a>(lens: &Lens<'a>) -> (&'a str, &'a str, Option<[u8; 4]>) {
-    let ast = &lens.source.ast;
-    let contract = ast.contract_at(lens.span).map_or("", |it| &it.name);
-    match ast.function_at(lens.span).filter(|it| it.span.start == lens.span.start) {
+    let file = &lens.source.semantics;
+    let contract = file.contract_name_at(lens.span);
+    match file.function_at(lens.span).filter(|it| it.span.start == lens.span.start) {
         Some(function) => (contract, &function.name, function.selector),
         None => (contract, lens.span.text(&lens.source.text), None),
     }

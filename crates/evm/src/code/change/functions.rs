@@ -39,7 +39,7 @@ impl<'a> Functions<'a> {
     pub(super) fn of(build: &'a Build) -> Self {
         let all = build.sources.iter().map(|source| {
             let is = |node: &&Node, kinds: &[NodeKind]| kinds.contains(&node.kind);
-            let nodes = || source.ast.nodes.iter();
+            let nodes = || source.semantics.nodes.iter();
             let contracts: Vec<&Node> = nodes().filter(|node| is(node, &[NodeKind::Contract])).collect();
             let mut functions: Vec<&Node> =
                 nodes().filter(|node| is(node, &[NodeKind::Function, NodeKind::Modifier, NodeKind::Getter])).collect();

@@ -67,7 +67,7 @@ fn read_storage(build: &Build, program: &Program) -> (Vec<PlacedStruct>, Vec<Raw
 
 fn may_pass_slots(build: &Build, contract: &Contract) -> bool {
     let sources = build.imported_by(contract.source);
-    let mut pointers = sources.iter().flat_map(|source| &build.source(*source).ast.placements.pointers);
+    let mut pointers = sources.iter().flat_map(|source| &build.source(*source).semantics.placements.pointers);
     pointers.any(|pointer| pointer.slot == SlotExpression::Unknown)
 }
 

@@ -83,19 +83,19 @@ impl<'a> ClaimReader<'a> {
     pub(super) fn of(build: &'a Build) -> Option<Self> {
         let mut functions = HashMap::new();
         let takers = SlotTakers::of(build);
-        let pointers = build.sources.iter().flat_map(|source| &source.ast.placements.pointers);
+        let pointers = build.sources.iter().flat_map(|source| &source.semantics.placements.pointers);
         let placed: BTreeSet<&str> = pointers.map(|pointer| pointer.structure.as_str()).collect();
         for (source, id) in build.sources.iter().zip((0..).map(SourceId)) {
-            let Placements { pointers, accesses, mentions, calls, uses, .. } = &source.ast.placements;
+            let Placements { pointers, accesses, mentions, calls, uses, .. } = &source.semantics.placements;
             let uses =
                 uses.iter().filter(|known| placed.contains(known.structure.as_str())).map(|known| known.function);
             let calls = calls.iter().filter(|call| takers.may_run(call)).map(|call| call.span);
             let spans = pointers.iter().map(|pointer| pointer.span).chain(accesses.iter().map(|access| access.span));
             let spans = spans.chain(mentions.iter().map(|mention| mention.span)).chain(calls);
-            let around = spans.filter_map(|span| source.ast.function_at(span)).map(|node| node.span);
+            let around = spans.filter_map(|span| source.semantics.function_at(span)).map(|node| node.span);
             let around: BTreeSet<Span> = around.chain(uses).collect();
             let function = |span: Span| {
-                let contract = source.ast.contract_at(span).map_or(String::new(), |node| node.name.clone());
+                let contract = source.semantics.contract_at(span).map_or(String::new(), |node| node.name.clone());
                 Function { span, contract }
             };
             if !around.is_empty() {
@@ -122,7 +122,7 @@ impl<'a> ClaimReader<'a> {
         for (source, index) in touched {
             let function = &self.functions[&source][index];
             self.add(source, function, (contract, &view), &mut statements);
-            let uses = self.build.source(source).ast.placements.uses.iter();
+            let uses = self.build.source(source).semantics.placements.uses.iter();
             used.extend(uses.filter(|known| known.function == function.span).map(|known| known.structure.as_str()));
         }
         self.add_used(&used, program, &deployed, &mut statements);
@@ -169,9 +169,9 @@ impl<'a> ClaimReader<'a> {
     /// Adds the pointers to `used` structs whose slots the program pushes.
     fn add_used(&'a self, used: &BTreeSet<&str>, program: &Program, deployed: &Rc<Lineage<'a>>, to: &mut SlotUses) {
         for source in &deployed.sources {
-            let ast = &self.build.source(*source).ast;
-            for pointer in ast.placements.pointers.iter().filter(|pointer| used.contains(pointer.structure.as_str())) {
-                let contract = ast.contract_at(pointer.span).map_or("", |node| node.name.as_str());
+            let file = &self.build.source(*source).semantics;
+            for pointer in file.placements.pointers.iter().filter(|pointer| used.contains(pointer.structure.as_str())) {
+                let contract = file.contract_name_at(pointer.span);
                 let stated = Scope::of(&self.names, *source, contract, deployed).slot(&pointer.slot);
                 let is_pushed = |slot: U256| slot.is_zero() || program.constants().contains(&slot);
                 if let Some(stated) = stated.filter(|stated| is_pushed(stated.slot)) {
@@ -213,11 +213,11 @@ impl<'a> ClaimReader<'a> {
         let definition = |selector: [u8; 4]| {
             let mut contracts = deployed.contracts.iter().rev();
             contracts.find_map(|(source, contract)| {
-                let ast = &self.build.source(*source).ast;
+                let file = &self.build.source(*source).semantics;
                 let of_contract =
-                    ast.nodes.iter().find(|node| node.kind == NodeKind::Contract && node.name == contract.name)?;
+                    file.nodes.iter().find(|node| node.kind == NodeKind::Contract && node.name == contract.name)?;
                 let is_it = |node: &&Node| node.selector == Some(selector) && of_contract.span.contains(node.span);
-                Some((*source, ast.nodes.iter().find(is_it)?.span))
+                Some((*source, file.nodes.iter().find(is_it)?.span))
             })
         };
         let index = |(source, span): SourceRange| {
@@ -237,7 +237,7 @@ impl<'a> ClaimReader<'a> {
     ) {
         let deployed = self.names.lineage(contract.source, &contract.name);
         let scope = Scope::of(&self.names, source, &function.contract, &deployed);
-        let Placements { pointers, accesses, mentions, calls, .. } = &self.build.source(source).ast.placements;
+        let Placements { pointers, accesses, mentions, calls, .. } = &self.build.source(source).semantics.placements;
         let is_inside = |span: Span| function.span.contains(span);
         for pointer in pointers.iter().filter(|pointer| is_inside(pointer.span)) {
             match scope.slot(&pointer.slot) {
@@ -289,7 +289,7 @@ impl<'a> ClaimReader<'a> {
     fn hashing_functions(&self, function: SourceRange) -> Vec<Tree<'a>> {
         let computes_hash = |code: &Tree<'_>| {
             let Some((source, span)) = code.range().filter(|_| code.as_function().is_some()) else { return false };
-            self.build.source(source).ast.placements.hashes.iter().any(|hash| span.contains(hash.span))
+            self.build.source(source).semantics.placements.hashes.iter().any(|hash| span.contains(hash.span))
         };
         let function = self.names.semantics.at(function);
         let used = self.names.semantics.references(function).into_iter().map(|reference| reference.definition);
@@ -326,7 +326,7 @@ impl<'a> ClaimReader<'a> {
     }
 
     fn constant_name(&self, (source, span): SourceRange) -> Option<String> {
-        let constants = &self.build.source(source).ast.placements.constants;
+        let constants = &self.build.source(source).semantics.placements.constants;
         constants.iter().find(|constant| constant.span == span).map(|constant| constant.name.clone())
     }
 
@@ -366,7 +366,7 @@ impl<'a> ClaimReader<'a> {
         let instructions = &program.instructions[..program.mapped_instructions()];
         for instruction in instructions.iter().filter(|instruction| opcodes.contains(&instruction.opcode)) {
             let placed = program.range(instruction.pc);
-            let placements = placed.map_or(&nothing, |(source, _)| &self.build.source(source).ast.placements);
+            let placements = placed.map_or(&nothing, |(source, _)| &self.build.source(source).semantics.placements);
             let span = placed.map_or(Span::new(u32::MAX, u32::MAX), |(_, span)| span);
             marked[instruction.pc as usize] = is_marked(placements, span);
         }

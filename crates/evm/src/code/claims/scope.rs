@@ -174,6 +174,6 @@ impl<'n, 'a> Scope<'n, 'a> {
     }
 
     fn constants_of(&self, source: SourceId) -> &'a [SlotConstant] {
-        &self.names.build.source(source).ast.placements.constants
+        &self.names.build.source(source).semantics.placements.constants
     }
 }

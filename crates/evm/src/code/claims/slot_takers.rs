@@ -12,7 +12,7 @@ pub(super) struct SlotTakers<'a> {
 
 impl<'a> SlotTakers<'a> {
     pub(super) fn of(build: &'a Build) -> Self {
-        let parameters = build.sources.iter().flat_map(|source| &source.ast.placements.parameters);
+        let parameters = build.sources.iter().flat_map(|source| &source.semantics.placements.parameters);
         let mut names: BTreeSet<&str> = parameters.map(|parameter| parameter.function.as_str()).collect();
         if names.is_empty() {
             return Self { build, names };
@@ -39,7 +39,7 @@ impl<'a> SlotTakers<'a> {
         let Some(written) = contract.semantics.at((source, call.span)).as_call() else { return Vec::new() };
         let mut parameters = Vec::new();
         for callee in contract.targets(written.function()) {
-            let placements = &self.build.source(callee.source()).ast.placements;
+            let placements = &self.build.source(callee.source()).semantics.placements;
             let is_of_callee = |parameter: &&SlotParameter| {
                 parameter.function == callee.name() && parameter.count as usize == call.arguments.len()
             };

@@ -17,7 +17,7 @@ pub fn named_layout(build: &Build, contract: ContractId) -> Option<Arc<StorageLa
 
 fn with_namespaces(build: &Build, contract: ContractId) -> Option<Arc<StorageLayout>> {
     let compiled = build.contract(contract).storage.clone()?;
-    let mut structs = build.sources.iter().flat_map(|source| &source.ast.declarations.structs);
+    let mut structs = build.sources.iter().flat_map(|source| &source.semantics.declarations.structs);
     let layout = structs.any(|it| it.namespace.is_some()).then(|| Layout::of(build, contract)).flatten();
     let Some(layout) = layout.filter(|layout| !layout.namespaces.is_empty()) else { return Some(compiled) };
     let mut types = Types { layout: &layout, known: Map::new() };
@@ -38,9 +38,9 @@ impl Field {
     /// Whether the contract or the struct with this name declares it.
     pub fn is_declared_by(&self, build: &Build, owner: &str) -> bool {
         self.declaration.is_some_and(|(source, span)| {
-            let ast = &build.source(source).ast;
-            let mut structs = ast.declarations.structs.iter().filter(|it| it.span.contains(span));
-            ast.contract_at(span).is_some_and(|it| it.name == owner)
+            let file = &build.source(source).semantics;
+            let mut structs = file.declarations.structs.iter().filter(|it| it.span.contains(span));
+            file.contract_at(span).is_some_and(|it| it.name == owner)
                 || structs.any(|it| it.name.rsplit('.').next() == Some(owner))
         })
     }

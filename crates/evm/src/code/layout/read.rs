@@ -194,7 +194,7 @@ impl<'a> Lineage<'a> {
     /// The structs that its contracts define.
     pub(in crate::code) fn structs(&self, build: &'a Build) -> impl Iterator<Item = (SourceId, &'a StructDeclaration)> {
         self.contracts.iter().flat_map(|(source, contract)| {
-            let structs = build.source(*source).ast.declarations.structs.iter();
+            let structs = build.source(*source).semantics.declarations.structs.iter();
             let of_contract = |definition: &&StructDeclaration| {
                 definition.name.rsplit_once('.').is_some_and(|(of, _)| of == contract.name)
             };
@@ -221,7 +221,7 @@ struct Reader<'a> {
 
 impl<'a> Reader<'a> {
     fn of(build: &'a Build, sources: &[SourceId]) -> Self {
-        Self::new(sources.iter().map(|id| (*id, &build.source(*id).ast.declarations)))
+        Self::new(sources.iter().map(|id| (*id, &build.source(*id).semantics.declarations)))
     }
 
     fn new(sources: impl Iterator<Item = (SourceId, &'a Declarations)> + Clone) -> Self {

@@ -36,9 +36,9 @@ impl<'a, 'b> Named<'a, 'b> {
     ) -> Option<Self> {
         let (source, written) = (build.source(annotation.source), &annotation.written);
         let (condition, subject) = (written.kind.condition()?, Span::new(written.anchor, written.anchor + 1));
-        let bases = Lineage::of(build, annotation.source, &source.ast.contract_at(subject)?.name).contracts;
+        let bases = Lineage::of(build, annotation.source, &source.semantics.contract_at(subject)?.name).contracts;
         let is_inherited = |(id, span)| {
-            let owner = build.source(id).ast.contract_at(span).map(|it| &it.name);
+            let owner = build.source(id).semantics.contract_at(span).map(|it| &it.name);
             bases.iter().any(|(of, it)| *of == id && Some(&it.name) == owner)
         };
         let definitions = all.all.values().filter(|it| {

@@ -152,7 +152,7 @@ impl<'a> Writers<'a> {
     /// Whether a function has an `sstore` with the number of a variable's slot.
     fn stores_by_number(&self, function: Tree<'_>, variable: &StorageField) -> bool {
         let Some((source, span)) = function.range() else { return false };
-        let accesses = self.build.source(source).ast.placements.accesses.iter();
+        let accesses = self.build.source(source).semantics.placements.accesses.iter();
         accesses
             .filter(|access| access.stores && !access.is_transient && span.contains(access.span))
             .any(|access| matches!(access.slot, SlotExpression::Word(slot) if U512::from(slot) == variable.begin >> 5))

@@ -81,7 +81,7 @@ impl IdleWrite {
     pub(crate) fn describe(self, build: &Build) -> String {
         let (source, span) = self.range;
         let source = build.source(source);
-        let function = source.ast.function_at(span).filter(|function| !function.name.is_empty());
+        let function = source.semantics.function_at(span).filter(|function| !function.name.is_empty());
         let within = function.map(|function| format!(" in `{}`", function.name)).unwrap_or_default();
         let what = if self.has_run { "has never changed the stored value" } else { "has not run in a successful call" };
         format!("the write{within} at {}:{} {what}", source.name, source.lines.line(span.start))

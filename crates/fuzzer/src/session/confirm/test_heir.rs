@@ -59,6 +59,6 @@ fn last_functions(confirmed: &Confirmed) -> BTreeSet<SourceRange> {
         }
     });
     let function_at =
-        |(source, span): (SourceId, _)| Some((source, harness.build.source(source).ast.function_at(span)?.span));
+        |(source, span): (SourceId, _)| Some((source, harness.build.source(source).semantics.function_at(span)?.span));
     ranges.into_iter().filter_map(function_at).collect()
 }

@@ -174,7 +174,7 @@ impl Walker<'_> {
     fn callees_of(&self, functions: &[SourceRange]) -> BTreeSet<SourceRange> {
         let mut callees = BTreeSet::new();
         for (source, span) in self.syntax.with_modifiers(self.build, functions) {
-            for node in &self.build.source(source).ast.nodes {
+            for node in &self.build.source(source).semantics.nodes {
                 if node.kind == NodeKind::Call && span.contains(node.span) {
                     callees.extend(self.syntax.named(self.build, (source, node.span)));
                 }
@@ -208,7 +208,7 @@ impl Walker<'_> {
 
     fn is_in_modifier(&self, range: SourceRange) -> bool {
         let (source, span) = range;
-        self.build.source(source).ast.function_at(span).is_some_and(|node| node.kind == NodeKind::Modifier)
+        self.build.source(source).semantics.function_at(span).is_some_and(|node| node.kind == NodeKind::Modifier)
     }
 
     fn is_definition(&self, range: SourceRange) -> bool {

@@ -20,12 +20,12 @@ pub(super) fn is_guard(build: &Build, place: &Place) -> bool {
 /// outside of a generated wrapper.
 pub(super) fn call_of_guard(walker: &Walker<'_>, way: &[BlockId], guard: Place) -> Place {
     let build = walker.build;
-    let Some(library) = build.source(guard.source).ast.contract_at(guard.span) else { return guard };
+    let Some(library) = build.source(guard.source).semantics.contract_at(guard.span) else { return guard };
     let is_outside = |(source, span): &SourceRange| *source != guard.source || !library.span.contains(*span);
     let call = walker.calls(way).into_iter().find(is_outside);
     let call = call.filter(|(source, _)| wrapped_file(&build.source(*source).name) == build.source(*source).name);
     let named = call.and_then(|(source, span)| {
-        let call = build.source(source).ast.smallest(span, |node| node.kind == NodeKind::Call)?;
+        let call = build.source(source).semantics.smallest(span, |node| node.kind == NodeKind::Call)?;
         Some(Place::of(build, source, call.span))
     });
     named.unwrap_or(guard)

@@ -162,7 +162,7 @@ impl InvalidSearch<'_> {
         }
         if let (Some(kind), true) = (kind, is_exact) {
             let mut candidates = all.iter().flat_map(|(source, span)| {
-                let nodes = self.build.source(*source).ast.nodes.iter();
+                let nodes = self.build.source(*source).semantics.nodes.iter();
                 nodes.filter(|node| node.kind == kind && span.contains(node.span)).map(|node| (*source, node.span))
             });
             if let (Some(only), None) = (candidates.next(), candidates.next()) {
@@ -221,8 +221,8 @@ impl InvalidSearch<'_> {
             .filter_map(|i| i.pushed(&self.program.code))
             .flat_map(|pushed| [pushed.wrapping_add(U256::from(more)), pushed])
             .collect();
-        let enums = self.build.sources.iter().flat_map(|source| &source.ast.enums);
-        enums.map(|kind| U256::from(kind.members)).any(|count| members.contains(&count))
+        let enums = self.build.sources.iter().flat_map(|source| &source.semantics.declarations.enums);
+        enums.map(|(_, members)| U256::from(members.len())).any(|count| members.contains(&count))
     }
 }
 

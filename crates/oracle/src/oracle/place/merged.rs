@@ -39,7 +39,7 @@ impl Located {
     pub(in crate::oracle) fn of_arithmetic(build: &Build, Place { source, span, .. }: Place) -> Option<Self> {
         let node = build
             .source(source)
-            .ast
+            .semantics
             .nodes
             .iter()
             .find(|node| node.span == span && node.kind == NodeKind::Arithmetic)?;
@@ -189,8 +189,8 @@ impl<'a> Resolver<'a> {
         }
         // Via-IR can give the jump the range of the last argument.
         let name = &self.node(callee, NodeKind::Function)?.name;
-        let ast = &self.build.source(site.0).ast;
-        let named = ast.smallest(site.1, |node| node.kind == NodeKind::Call && node.name == *name);
+        let semantics = &self.build.source(site.0).semantics;
+        let named = semantics.smallest(site.1, |node| node.kind == NodeKind::Call && node.name == *name);
         named.or(exact).map(|node| (site.0, node.span))
     }
 
@@ -268,13 +268,13 @@ impl<'a> Resolver<'a> {
         }
         let file = self.build.source(anchor.0);
         for (then, otherwise) in
-            file.ast.decisions.iter().filter_map(|decision| decision.when_true.zip(decision.when_false))
+            file.semantics.decisions.iter().filter_map(|decision| decision.when_true.zip(decision.when_false))
         {
             if then.contains(anchor.1) {
                 all.retain(|(_, span)| !otherwise.contains(*span));
             }
         }
-        let decision = file.ast.decisions.iter().find(|decision| decision.span == anchor.1);
+        let decision = file.semantics.decisions.iter().find(|decision| decision.span == anchor.1);
         let is_loop = self.view().semantics.at(anchor).is_loop();
         let part = if is_loop { Some(anchor.1) } else { decision.and_then(|decision| decision.when_false) };
         let is_later = |span: Span| span.end >= anchor.1.end && !anchor.1.contains(span);
@@ -329,7 +329,7 @@ impl<'a> Resolver<'a> {
     }
 
     fn nodes(&self, (source, span): SourceRange) -> impl Iterator<Item = &'a Node> + use<'a> {
-        self.build.source(source).ast.nodes.iter().filter(move |node| span.contains(node.span))
+        self.build.source(source).semantics.nodes.iter().filter(move |node| span.contains(node.span))
     }
 
     fn node(&self, range: SourceRange, kind: NodeKind) -> Option<&'a Node> {
@@ -337,7 +337,7 @@ impl<'a> Resolver<'a> {
     }
 
     fn function(&self, (source, span): SourceRange) -> Option<&'a Node> {
-        self.build.source(source).ast.function_at(span)
+        self.build.source(source).semantics.function_at(span)
     }
 
     /// Whether an instruction maps to exactly this range. A `PUSH` or `JUMPDEST` can outlive its code, and does not count.

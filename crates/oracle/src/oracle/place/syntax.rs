@@ -19,7 +19,7 @@ impl Syntax {
         let mut syntax = Self::default();
         for (index, source) in (0..).zip(&build.sources) {
             let id = SourceId(index);
-            for (at, node) in (0..).zip(&source.ast.nodes) {
+            for (at, node) in (0..).zip(&source.semantics.nodes) {
                 syntax.exact.entry((id, node.span)).or_default().push(at);
             }
         }
@@ -28,7 +28,7 @@ impl Syntax {
 
     /// The nodes that cover exactly this range.
     pub(super) fn exact<'a>(&'a self, build: &'a Build, (source, span): SourceRange) -> impl Iterator<Item = &'a Node> {
-        let nodes = &build.source(source).ast.nodes;
+        let nodes = &build.source(source).semantics.nodes;
         self.exact.get(&(source, span)).into_iter().flatten().map(|at| &nodes[*at as usize])
     }
 
@@ -67,7 +67,7 @@ impl Syntax {
     /// Whether two functions have the same sequence of node kinds, as functions with identical code do.
     pub(super) fn is_alike(&self, build: &Build, one: SourceRange, other: SourceRange) -> bool {
         let kinds = |(source, span): SourceRange| {
-            let nodes = build.source(source).ast.nodes.iter().filter(|node| span.contains(node.span));
+            let nodes = build.source(source).semantics.nodes.iter().filter(|node| span.contains(node.span));
             nodes.map(|node| node.kind).collect::<Vec<_>>()
         };
         kinds(one) == kinds(other)
@@ -77,7 +77,7 @@ impl Syntax {
     pub(super) fn with_modifiers(&self, build: &Build, functions: &[SourceRange]) -> Vec<SourceRange> {
         let mut all = functions.to_vec();
         for (source, span) in functions {
-            let invocations = build.source(*source).ast.nodes.iter();
+            let invocations = build.source(*source).semantics.nodes.iter();
             let invocations = invocations.filter(|node| node.kind == NodeKind::Invocation && span.contains(node.span));
             let modifiers = invocations.filter_map(|node| self.named(build, (*source, node.span)));
             all.extend(
@@ -99,12 +99,12 @@ impl Syntax {
 pub(super) fn names_variable(build: &Build, program: &Program, selector: Option<[u8; 4]>) -> bool {
     let function =
         build.contract(program.contract).abi.functions().find(|function| Some(function.selector().0) == selector);
-    let contracts = build.sources.iter().flat_map(|source| &source.ast.declarations.contracts);
+    let contracts = build.sources.iter().flat_map(|source| &source.semantics.declarations.contracts);
     function
         .is_some_and(|function| contracts.flat_map(|contract| &contract.variables).any(|it| it.name == function.name))
 }
 
 /// The function or modifier that a range lies in.
 pub(super) fn function_around(build: &Build, (source, span): SourceRange) -> Option<SourceRange> {
-    build.source(source).ast.function_at(span).map(|node| (source, node.span))
+    build.source(source).semantics.function_at(span).map(|node| (source, node.span))
 }

@@ -58,10 +58,9 @@ impl Graft {
         for (name, contract) in &mut file.contracts {
             let evm = self.code.contracts.get(name)?;
             let needs_code = file
-                .ast
-                .contract_kinds
-                .iter()
-                .any(|(of, kind)| of == name && matches!(kind, ContractKind::Contract | ContractKind::Library));
+                .semantics
+                .contract(name)
+                .is_some_and(|it| matches!(it.kind, ContractKind::Contract | ContractKind::Library));
             if needs_code && matches!(evm["bytecode"]["object"].as_str()?, "" | "0x") {
                 return None;
             }

@@ -31,7 +31,7 @@ impl<'a> ContractView<'a> {
         let Some(function) = in_abi else { return Vec::new() };
         let has_selector = |member: &Tree<'_>| {
             let Some((source, span)) = member.range() else { return false };
-            let nodes = &self.semantics.build.source(source).ast.nodes;
+            let nodes = &self.semantics.build.source(source).semantics.nodes;
             let node = nodes
                 .iter()
                 .find(|node| node.span == span && matches!(node.kind, NodeKind::Function | NodeKind::Getter));
@@ -126,7 +126,7 @@ impl<'a> ContractView<'a> {
     fn operator_functions(&self, operation: Tree<'a>, ty: &str) -> Vec<Tree<'a>> {
         let build = self.semantics.build;
         let mut files = build.nearest_imports(operation.source());
-        files.retain(|file| build.source(*file).ast.declarations.value_types.iter().any(|(name, _)| name == ty));
+        files.retain(|file| build.source(*file).semantics.declarations.value_types.iter().any(|(name, _)| name == ty));
         let directives = files.into_iter().flat_map(|file| self.semantics.tree(file).definitions());
         let names = directives
             .filter(|directive| directive.type_name().ty() == ty)

@@ -28,7 +28,8 @@ impl Build {
 impl<'a> Semantics<'a> {
     /// The root of a source.
     pub fn tree(&self, source: SourceId) -> Tree<'a> {
-        self.build.file_semantics(source).map_or(Tree::EMPTY, |file| Tree::of_source(file.tree.get(), source))
+        let file = self.build.sources.get(source.0 as usize);
+        file.map_or(Tree::EMPTY, |file| Tree::of_source(file.semantics.tree.get(), source))
     }
 
     /// The innermost node with exactly this range.
@@ -80,11 +81,6 @@ impl<'a> Semantics<'a> {
         mentioning.map(|(id, _)| self.tree(id)).any(|tree| !tree.exists() || tree.descendants().any(is_such_call))
     }
 
-    /// Whether a source may have a variable of a function type.
-    pub fn may_have_function_pointers(&self, source: SourceId) -> bool {
-        self.build.file_semantics(source).is_none_or(|file| file.may_have_function_pointers)
-    }
-
     /// The definition of a compiled contract.
     pub fn definition_of(&self, contract: &Contract) -> Tree<'a> {
         names::contract(self.build, contract.source, &contract.name)
@@ -134,6 +130,6 @@ impl<'a> Semantics<'a> {
     }
 
     fn declared(&self, (source, index): ContractIndex) -> DeclaredContract<'a> {
-        (source, &self.build.source(source).ast.declarations.contracts[index])
+        (source, &self.build.source(source).semantics.declarations.contracts[index])
     }
 }

@@ -1,7 +1,7 @@
 //! Resolves file-level names through imports. This needs no tree.
 
 use crate::compile::build::{Build, SourceId};
-use bellwether_syntax::file_semantics::Binding;
+use bellwether_syntax::{BaseName, file_semantics::Binding};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// A contract's source, and its index among that source's declarations.
@@ -19,17 +19,9 @@ pub(super) enum Symbol<'a> {
 pub(super) fn direct_bases(build: &Build) -> BTreeMap<ContractIndex, Vec<ContractIndex>> {
     let mut all = BTreeMap::new();
     for (id, source) in (0..).map(SourceId).zip(&build.sources) {
-        for (index, declared) in source.ast.declarations.contracts.iter().enumerate() {
-            let written =
-                build.file_semantics(id).and_then(|file| file.bases.iter().find(|(of, _)| *of == declared.name));
-            let bases = match written {
-                Some((_, bases)) => bases
-                    .iter()
-                    .filter_map(|base| at_path(build, id, &base.path).or_else(|| nearest(build, id, &base.name)))
-                    .collect(),
-                None => declared.bases.iter().filter_map(|name| nearest(build, id, name)).collect(),
-            };
-            all.insert((id, index), bases);
+        for (index, declared) in source.semantics.declarations.contracts.iter().enumerate() {
+            let resolve = |base: &BaseName| at_path(build, id, &base.path).or_else(|| nearest(build, id, &base.name));
+            all.insert((id, index), declared.bases.iter().filter_map(resolve).collect());
         }
     }
     all
@@ -63,7 +55,7 @@ pub(super) fn symbols<'a>(build: &'a Build, source: SourceId, name: &'a str) -> 
         if declared_in(build, source, name).is_some() {
             return vec![Symbol::Definition(source, name)];
         }
-        let Some(semantics) = build.file_semantics(source) else { continue };
+        let semantics = &build.source(source).semantics;
         if semantics.defined.iter().any(|defined| defined == name) {
             found.push(Symbol::Definition(source, name));
         }
@@ -90,6 +82,7 @@ pub(super) fn nearest(build: &Build, source: SourceId, name: &str) -> Option<Con
 }
 
 fn declared_in(build: &Build, source: SourceId, name: &str) -> Option<ContractIndex> {
-    let index = build.source(source).ast.declarations.contracts.iter().position(|contract| contract.name == name)?;
+    let index =
+        build.source(source).semantics.declarations.contracts.iter().position(|contract| contract.name == name)?;
     Some((source, index))
 }

@@ -28,7 +28,7 @@ impl<'a> ContractView<'a> {
         let flow = LazyCell::new(|| Flow::of(self, &code));
         let mut passed = Vec::new();
         for function in code.iter().copied() {
-            for pointer in &self.semantics.build.source(function.source()).ast.placements.pointers {
+            for pointer in &self.semantics.build.source(function.source()).semantics.placements.pointers {
                 let Some(variable) = slot_variable(function, pointer) else { continue };
                 passed.extend(flow.origins(variable).into_iter().map(|origin| PassedSlot {
                     structure: &pointer.structure,

@@ -99,8 +99,7 @@ impl<'a> Semantics<'a> {
 
     /// The names that imports give to definitions, each after the original. This needs no tree.
     pub fn import_aliases(&self) -> impl Iterator<Item = (&'a str, &'a str)> {
-        let build = self.build;
-        let files = (0..build.sources.len() as u32).filter_map(move |id| build.file_semantics(SourceId(id)));
+        let files = self.build.sources.iter().map(|source| &source.semantics);
         files.flat_map(|file| &file.imports).filter_map(|import| match &import.binding {
             Binding::Symbol { original, local } if original != local => Some((original.as_str(), local.as_str())),
             _ => None,
@@ -168,7 +167,7 @@ impl<'a> Semantics<'a> {
         name: &str,
     ) -> impl Iterator<Item = (SourceId, &'a StructDeclaration)> {
         self.build.nearest_imports(source).into_iter().filter_map(move |file| {
-            let structs = &self.build.source(file).ast.declarations.structs;
+            let structs = &self.build.source(file).semantics.declarations.structs;
             Some((file, structs.iter().find(|declared| declared.name == name)?))
         })
     }
@@ -177,7 +176,7 @@ impl<'a> Semantics<'a> {
     fn attachable(&self, context: Tree<'a>, name: &str) -> Vec<Tree<'a>> {
         let mut found = Vec::new();
         for file in self.build.nearest_imports(context.source()) {
-            let nodes = self.build.source(file).ast.nodes.iter();
+            let nodes = self.build.source(file).semantics.nodes.iter();
             let functions = nodes.filter(|node| node.kind == NodeKind::Function && node.name == name);
             found.extend(functions.map(|function| self.at((file, function.span))));
         }

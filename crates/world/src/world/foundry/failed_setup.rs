@@ -65,7 +65,7 @@ fn is_production_assert(failure: &Failure, build: &Build, programs: &Programs) -
         let instructions = program.instructions_of(program.block(*block)).iter();
         instructions.filter_map(|instruction| program.range(instruction.pc)).any(|(source, span)| {
             let source = build.source(source);
-            !source.is_test && source.ast.smallest(span, |node| node.kind == NodeKind::Assert).is_some()
+            !source.is_test && source.semantics.smallest(span, |node| node.kind == NodeKind::Assert).is_some()
         })
     };
     matches!(failure.kind, FailureKind::Panic(0x01) | FailureKind::Invalid)

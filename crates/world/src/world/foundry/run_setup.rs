@@ -96,7 +96,7 @@ pub(in crate::world) fn failing_place(executor: &Executor, build: &Build, progra
         let program = programs.get(program);
         let (id, span) = program.range(program.block(block).last)?;
         let source = build.source(id);
-        let is_whole = source.ast.nodes.iter().any(|node| node.span == span && is_definition(node.kind));
+        let is_whole = source.semantics.nodes.iter().any(|node| node.span == span && is_definition(node.kind));
         (!source.foreign && !is_whole).then_some((id, span))
     })
 }

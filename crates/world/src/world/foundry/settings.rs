@@ -32,7 +32,7 @@ pub(super) fn of_suite(build: &Build, main: ContractId, tests: &[[u8; 4]]) -> (T
     let (mut config, mut chain) = (build.test_config.with_inline(&of_contract), tools.chain.clone());
     of_contract.apply(&mut chain);
     let mut invariant_sizes = Vec::new();
-    for node in source.ast.nodes.iter().filter(|node| contract.span.contains(node.span)) {
+    for node in source.semantics.nodes.iter().filter(|node| contract.span.contains(node.span)) {
         if let Some(selector) = node.selector.filter(|selector| tests.contains(selector)) {
             let of_test = inline_at(node.span.start);
             config = config.with_inline(&of_test);

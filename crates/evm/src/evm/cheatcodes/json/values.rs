@@ -14,7 +14,7 @@ type Converted = Result<DynSolValue, CheatError>;
 /// Sorts fields into the declaration order of a struct with the same field names, if the build has such a struct.
 fn sort_as_declared<T>(build: Option<&Build>, name: Option<&str>, fields: &mut [(String, T)]) {
     let sources = build.into_iter().flat_map(|build| &build.sources);
-    let matching = sources.flat_map(|source| &source.ast.declarations.structs).filter(|declared| {
+    let matching = sources.flat_map(|source| &source.semantics.declarations.structs).filter(|declared| {
         declared.members.len() == fields.len()
             && (name.is_none() || name == declared.name.rsplit('.').next())
             && declared.members.iter().all(|member| fields.iter().any(|(field, _)| *field == member.name))

@@ -1,19 +1,12 @@
-//! An [`Ast`] is the part of solc's AST that findings need: definitions, and expressions that can fail, each with its
-//! span.
+//! A [`Node`] is a definition, or an expression that can fail, with its span. A file's nodes are an index of its tree, by which a
+//! program counter finds its place without unpacking the tree.
 
 use super::{
-    address_flow::AddressFlow,
-    decisions::{self, Decision},
-    declarations::Declarations,
-    operations::{self, Operation},
-    placements::Placements,
     span::Span,
-    tree::{CallKind, ContractKind, Syntax, SyntaxTree, Tree},
-    uninitialized,
+    tree::{CallKind, Syntax, Tree},
 };
 use alloy_primitives::keccak256;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 /// The kind of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -59,152 +52,26 @@ pub struct Node {
     pub name: String,
     /// Four-byte selector of an external function.
     pub selector: Option<[u8; 4]>,
-    /// The AST id of the definition or callee, valid within one compilation. For a write through an uninitialized
-    /// storage pointer, the id of that pointer.
-    pub declaration: Option<i64>,
 }
 
-/// The name and size of an enum.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Enum {
-    /// As the ABI's `internalType` names it, without `enum `: `Vault.State`.
-    pub name: String,
-    /// The number of its members.
-    pub members: u16,
-}
-
-/// The nodes of one source.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub struct Ast {
-    /// The nodes in pre-order.
-    pub nodes: Vec<Node>,
-    /// Enums that the source defines.
-    pub enums: Vec<Enum>,
-    /// String literals, for the dictionary.
-    pub strings: Vec<String>,
-    /// The AST id of each contract, with its linearized bases, itself included.
-    pub bases: Vec<(i64, Vec<i64>)>,
-    /// The name and kind of each contract.
-    pub contract_kinds: Vec<(String, ContractKind)>,
-    /// The data flow of addresses.
-    pub addresses: AddressFlow,
-    /// The declarations that determine storage layouts.
-    pub declarations: Declarations,
-    /// Arithmetic whose result may not fit its type, outer before inner.
-    pub operations: Vec<Operation>,
-    /// Explicit storage slots.
-    pub placements: Placements,
-    /// Branches, in pre-order.
-    pub decisions: Vec<Decision>,
-}
-
-impl Ast {
-    /// Reads the compact JSON tree that solc gives from 0.4.12 on.
-    pub fn read(json: &Value) -> Self {
-        Self::of(Tree::new(&SyntaxTree::of_json(json)))
-    }
-
-    pub fn of(tree: Tree<'_>) -> Self {
-        let mut ast = Self {
-            addresses: AddressFlow::of(tree),
-            declarations: Declarations::read(tree),
-            operations: operations::read(tree),
-            placements: Placements::read(tree),
-            decisions: decisions::read(tree),
-            ..Self::default()
-        };
-        tree.descendants().for_each(|node| ast.record(node));
-        let pointers = uninitialized::writes(tree);
-        for write in ast.nodes.iter_mut().filter(|node| node.kind == NodeKind::Write) {
-            write.declaration = pointers.get(&write.span).copied();
+/// The nodes of a source, in pre-order.
+pub(super) fn read(source: Tree<'_>) -> Vec<Node> {
+    let mut nodes = Vec::new();
+    for node in source.descendants() {
+        let Some(span) = node.span() else { continue };
+        let plain = |kind, name: &str| Node { kind, span, name: name.to_owned(), selector: None };
+        if let Syntax::Assembly(block) = node.syntax()
+            && CALLS.iter().any(|name| block.text().contains(&format!("{name}(")))
+        {
+            nodes.push(plain(NodeKind::Call, ""));
         }
-        ast
-    }
-
-    /// The smallest node that contains `span` and satisfies `wanted`.
-    #[inline]
-    pub fn smallest(&self, span: Span, wanted: impl Fn(&Node) -> bool) -> Option<&Node> {
-        self.nodes.iter().filter(|node| node.span.contains(span) && wanted(node)).min_by_key(|node| node.span.len())
-    }
-
-    /// The function or modifier that contains `span`.
-    #[inline]
-    pub fn function_at(&self, span: Span) -> Option<&Node> {
-        self.smallest(span, |node| matches!(node.kind, NodeKind::Function | NodeKind::Modifier | NodeKind::Getter))
-    }
-
-    /// The name of the variable, struct member or constant declared at exactly `span`, and the name of its contract or
-    /// struct.
-    pub fn declared(&self, span: Span) -> Option<(&str, &str)> {
-        let Declarations { contracts, structs, .. } = &self.declarations;
-        let variables = contracts.iter().flat_map(|contract| {
-            let of_contract = contract.variables.iter().chain(&contract.transient);
-            of_contract.map(|variable| (variable, contract.name.as_str()))
-        });
-        let members = structs.iter().flat_map(|of| of.members.iter().map(|member| (member, of.name.as_str())));
-        let mut declared = variables.chain(members).map(|(variable, of)| (variable.span, variable.name.as_str(), of));
-        let constants = self.placements.constants.iter();
-        let mut constants =
-            constants.map(|constant| (constant.span, constant.name.as_str(), constant.contract.as_str()));
-        let is_it = |(at, ..): &(Span, &str, &str)| *at == span;
-        declared.find(is_it).or_else(|| constants.find(is_it)).map(|(_, name, of)| (name, of))
-    }
-
-    /// The decision whose whole span, or else whose condition, is `span`.
-    pub fn decision_at(&self, span: Span) -> Option<&Decision> {
-        let mut decisions = self.decisions.iter();
-        let of_condition = || self.decisions.iter().rfind(|decision| decision.condition == span);
-        decisions.find(|decision| decision.span == span).or_else(of_condition)
-    }
-
-    /// The writes through local storage pointers that Solidity code has not assigned.
-    pub fn uninitialized_writes(&self) -> impl Iterator<Item = Span> {
-        self.nodes
-            .iter()
-            .filter(|node| node.kind == NodeKind::Write && node.declaration.is_some())
-            .map(|node| node.span)
-    }
-
-    /// The contract that contains `span`.
-    pub fn contract_at(&self, span: Span) -> Option<&Node> {
-        self.smallest(span, |node| node.kind == NodeKind::Contract)
-    }
-
-    fn record(&mut self, node: Tree<'_>) {
-        let (syntax, Some(span)) = (node.syntax(), node.span()) else { return };
-        let plain = |kind, name: &str| Node { kind, span, name: name.to_owned(), selector: None, declaration: None };
-        match syntax {
-            Syntax::Contract(contract) => {
-                self.contract_kinds.push((node.name().to_owned(), contract.kind()));
-                self.bases.extend(node.id().map(|id| (id, contract.linearized().collect())));
-            }
-            Syntax::Enum { members } => {
-                self.enums.push(Enum { name: node.canonical_name().to_owned(), members: members.count() as u16 });
-            }
-            Syntax::Literal(literal) => {
-                self.strings.extend(literal.string().filter(|text| !text.is_empty()).map(str::to_owned));
-            }
-            Syntax::Assembly(block) if CALLS.iter().any(|name| block.text().contains(&format!("{name}("))) => {
-                self.nodes.push(plain(NodeKind::Call, ""));
-            }
-            _ => {}
-        }
-        let Some((kind, name)) = classify(node) else { return };
+        let Some((kind, name)) = classify(node) else { continue };
         if kind != NodeKind::Write && !node.written().is_empty() {
-            self.nodes.push(plain(NodeKind::Write, name));
+            nodes.push(plain(NodeKind::Write, name));
         }
-        let declaration = match syntax {
-            Syntax::Contract(_) | Syntax::Function(_) | Syntax::Modifier(_) => node.id(),
-            Syntax::Call(call) if kind == NodeKind::Call => call.callee.referenced(),
-            Syntax::Invocation { modifier, .. } => modifier.referenced(),
-            _ => None,
-        };
-        self.nodes.push(Node {
-            selector: node.selector().or_else(|| selector_of(node)),
-            declaration,
-            ..plain(kind, name)
-        });
+        nodes.push(Node { selector: node.selector().or_else(|| selector_of(node)), ..plain(kind, name) });
     }
+    nodes
 }
 
 /// The kind and name of a node that findings may refer to.
@@ -291,15 +158,16 @@ fn has_bounds(base: Tree<'_>) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
+    use crate::{FileSemantics, tree::SyntaxTree};
+    use serde_json::{Value, json};
 
     #[test]
     fn the_smallest_node_of_a_kind_wins() {
-        let ast = Ast::read(&json!({
+        let file = FileSemantics::read(&json!({
             "nodeType": "IndexAccess", "src": "10:20:0", "baseExpression": {},
             "indexExpression": { "nodeType": "IndexAccess", "src": "14:5:0", "baseExpression": {} },
         }));
-        let index = |span| ast.smallest(span, |node| node.kind == NodeKind::Index).map(|node| node.span);
+        let index = |span| file.smallest(span, |node| node.kind == NodeKind::Index).map(|node| node.span);
         assert_eq!(index(Span::new(14, 19)), Some(Span::new(14, 19)));
         assert_eq!(index(Span::new(12, 19)), Some(Span::new(10, 30)));
         assert_eq!(index(Span::new(0, 40)), None);
@@ -315,8 +183,9 @@ mod tests {
             ("type(uint256)", false),
         ] {
             let base = json!({ "typeDescriptions": { "typeString": base } });
-            let ast = Ast::read(&json!({ "nodeType": "IndexAccess", "src": "1:2:0", "baseExpression": base }));
-            assert_eq!(ast.nodes.len(), usize::from(is_index), "{base}");
+            let file =
+                FileSemantics::read(&json!({ "nodeType": "IndexAccess", "src": "1:2:0", "baseExpression": base }));
+            assert_eq!(file.nodes.len(), usize::from(is_index), "{base}");
         }
     }
 
@@ -329,7 +198,7 @@ mod tests {
             call["kind"] = "typeConversion".into();
             call["src"] = "1:2:0".into();
             call["arguments"] = json!([of(from)]);
-            Ast::read(&call).nodes.into_iter().map(|node| node.kind).collect::<Vec<_>>()
+            FileSemantics::read(&call).nodes.into_iter().map(|node| node.kind).collect::<Vec<_>>()
         };
         assert_eq!(kinds("enum Vault.State", "uint256"), [NodeKind::Conversion]);
         assert_eq!(kinds("uint256", "enum Vault.State"), [NodeKind::Conversion]);
@@ -358,7 +227,7 @@ mod tests {
 
     #[test]
     fn constructors_and_fallbacks_without_a_name_get_one() {
-        let name = |json| Ast::read(&json).nodes[0].name.clone();
+        let name = |json| FileSemantics::read(&json).nodes[0].name.clone();
         assert_eq!(
             name(json!({"nodeType": "FunctionDefinition", "src": "0:1:0", "name": "", "kind": "receive"})),
             "receive"
