@@ -100,7 +100,9 @@ fn as_attacker(harness: &Harness, planned: &Transaction) -> Option<Transaction> 
 }
 
 fn upgrade_later(cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) -> Option<()> {
-    let (harness, known) = (cx.session.harness.clone(), cx.pick_state().sequence());
+    let harness = cx.session.harness.clone();
+    // The corpus keeps one call for each path, which may have an amount of zero. An example has an effect.
+    let known = if cx.rng.random_bool(0.5) { cx.state_to_extend() } else { cx.pick_state() }.sequence();
     let rules = harness.calls.proxy_rules()?;
     let is_upgrade = |call: &Transaction| {
         call.call.target == InstanceId::MAIN
