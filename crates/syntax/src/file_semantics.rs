@@ -169,3 +169,21 @@ fn string_literal(node: Tree<'_>) -> Option<String> {
 fn symbol((original, local): (&str, &str)) -> Binding {
     Binding::Symbol { original: original.to_owned(), local: local.to_owned() }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn the_smallest_node_of_a_kind_wins() {
+        let file = FileSemantics::read(&json!({
+            "nodeType": "IndexAccess", "src": "10:20:0", "baseExpression": {},
+            "indexExpression": { "nodeType": "IndexAccess", "src": "14:5:0", "baseExpression": {} },
+        }));
+        let index = |span| file.smallest(span, |node| node.kind == NodeKind::Index).map(|node| node.span);
+        assert_eq!(index(Span::new(14, 19)), Some(Span::new(14, 19)));
+        assert_eq!(index(Span::new(12, 19)), Some(Span::new(10, 30)));
+        assert_eq!(index(Span::new(0, 40)), None);
+    }
+}

@@ -158,19 +158,11 @@ fn has_bounds(base: Tree<'_>) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{FileSemantics, tree::SyntaxTree};
+    use crate::tree::SyntaxTree;
     use serde_json::{Value, json};
 
-    #[test]
-    fn the_smallest_node_of_a_kind_wins() {
-        let file = FileSemantics::read(&json!({
-            "nodeType": "IndexAccess", "src": "10:20:0", "baseExpression": {},
-            "indexExpression": { "nodeType": "IndexAccess", "src": "14:5:0", "baseExpression": {} },
-        }));
-        let index = |span| file.smallest(span, |node| node.kind == NodeKind::Index).map(|node| node.span);
-        assert_eq!(index(Span::new(14, 19)), Some(Span::new(14, 19)));
-        assert_eq!(index(Span::new(12, 19)), Some(Span::new(10, 30)));
-        assert_eq!(index(Span::new(0, 40)), None);
+    fn nodes_of(json: &Value) -> Vec<Node> {
+        read(Tree::new(&SyntaxTree::of_json(json)))
     }
 
     #[test]
@@ -183,9 +175,8 @@ mod tests {
             ("type(uint256)", false),
         ] {
             let base = json!({ "typeDescriptions": { "typeString": base } });
-            let file =
-                FileSemantics::read(&json!({ "nodeType": "IndexAccess", "src": "1:2:0", "baseExpression": base }));
-            assert_eq!(file.nodes.len(), usize::from(is_index), "{base}");
+            let nodes = nodes_of(&json!({ "nodeType": "IndexAccess", "src": "1:2:0", "baseExpression": base }));
+            assert_eq!(nodes.len(), usize::from(is_index), "{base}");
         }
     }
 
@@ -198,7 +189,7 @@ mod tests {
             call["kind"] = "typeConversion".into();
             call["src"] = "1:2:0".into();
             call["arguments"] = json!([of(from)]);
-            FileSemantics::read(&call).nodes.into_iter().map(|node| node.kind).collect::<Vec<_>>()
+            nodes_of(&call).into_iter().map(|node| node.kind).collect::<Vec<_>>()
         };
         assert_eq!(kinds("enum Vault.State", "uint256"), [NodeKind::Conversion]);
         assert_eq!(kinds("uint256", "enum Vault.State"), [NodeKind::Conversion]);
@@ -227,7 +218,7 @@ mod tests {
 
     #[test]
     fn constructors_and_fallbacks_without_a_name_get_one() {
-        let name = |json| FileSemantics::read(&json).nodes[0].name.clone();
+        let name = |json| nodes_of(&json)[0].name.clone();
         assert_eq!(
             name(json!({"nodeType": "FunctionDefinition", "src": "0:1:0", "name": "", "kind": "receive"})),
             "receive"
