@@ -252,7 +252,8 @@ fn a_new_function_keeps_each_account_whole_and_its_updates_in_order() {
         ("offers[from] == msg.sender", "offers[from] != address(0)", "a stranger cannot"),
     ] {
         let messages = LOCKUPS.messages(&[(NEW, &HANDOVER.replace(old, new))]);
-        assert!(matches!(&messages[..], [only] if only.contains(expected)), "{expected}: {messages:?}");
+        // `settle` updates two variables, and each has a rule of its own.
+        assert!(!messages.is_empty() && messages.iter().all(|it| it.contains(expected)), "{expected}: {messages:?}");
     }
 }
 

@@ -77,6 +77,8 @@ proptest! {
         choices in proptest::collection::vec(any::<Index>(), 5),
     ) {
         let repository = with_breaks(&breaks);
+        // With `TOLL_SUM`, `put` raises a value that a restricted function raises too, which is a finding of its own.
+        repository.write("bellwether.toml", "[oracles]\naccess-control = 'off'\n");
         let mut open = BTreeSet::from_iter(breaks.iter().map(|(.., name)| format!("{FILE}:{name}")));
         for choice in &choices[..breaks.len()] {
             let (code, output) = check(&repository, "");
