@@ -25,7 +25,7 @@ use bellwether_world::{
     input::{Callback, CallbackAction, Transaction},
     world::users,
 };
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A gain below this fraction of the payout is rounding. Heuristic.
 const ROUNDING: u64 = 10_000;
@@ -149,6 +149,21 @@ fn token_entries(lab: &mut Lab<'_>, attack: &Scenario, run: &Run, actor: Address
     Some(run.last().before.changes(run.end()).into_iter().map(|change| (change.0, change.1)).collect())
 }
 
+/// Whether reentrancy only gives the attacker other ids, and no more of them in any mapping.
+fn is_renumbered(compared: &Compared, run: &Run, actor: Address) -> bool {
+    let owns = |word: U256| Address::from_word(word.into()) == actor;
+    let mapping = |slot: U256, run: &Run| {
+        account_storage::entry_of(slot, &run.preimages).and_then(|entry| entry.bytes.last_chunk::<32>().copied())
+    };
+    let mut surplus = BTreeMap::<_, i64>::new();
+    for (account, slot, flat, actual) in compared.counterfactual.end().changes(run.end()) {
+        let mapping = mapping(slot, run).or_else(|| mapping(slot, &compared.counterfactual));
+        *surplus.entry((account, mapping)).or_default() += i64::from(owns(actual)) - i64::from(owns(flat));
+    }
+    let is_ownership = |it: &Divergence| matches!(*it, Divergence::Slot { words: [actual, _], .. } if owns(actual));
+    surplus.values().all(|ids| *ids <= 0) && compared.divergences.iter().all(is_ownership)
+}
+
 /// The proof of a gain, and whether the attacker can cash it in.
 fn is_ahead(lab: &mut Lab<'_>, attack: &Scenario, violation: &Violation) -> Option<(Counterfactual, bool)> {
     let (run, open) = (lab.sighting(attack, violation)?.run, attack.last());
@@ -174,6 +189,9 @@ fn is_ahead(lab: &mut Lab<'_>, attack: &Scenario, violation: &Violation) -> Opti
         }
         _ => false,
     })?;
+    if all.iter().any(|compared| is_renumbered(compared, &run, actor)) {
+        return None;
+    }
     // Minting directly on a token models a purchase.
     let buys = attack.calls[open].callback_call().is_some_and(|it| lab.subject.is_of_other_token(it.call))
         && Transfer::all(&run.last().outcome.logs).any(|it| it.from.is_zero() && it.to != actor);
