@@ -16,7 +16,7 @@ use crate::{
         caveats::leaves_balances_to_mock,
         first_violation, judged,
         restrictions::{bypassed_lock, idle_pause},
-        rounding::is_less_than_a_share,
+        rounding::{books_running_charge, is_less_than_a_share},
     },
     proof::{
         Assumption, Cause,
@@ -98,7 +98,7 @@ impl Oracle for TokenStandard {
                     broken
                 });
                 let Some((rule, law, breach)) = broken else { return has_held.then_some(Held(())) };
-                if is_less_than_a_share(lab, &run) {
+                if is_less_than_a_share(lab, &run) || books_running_charge(lab, &run) {
                     return None;
                 }
                 if law.demands_success() || matches!(law.effect(), Some((Effect::Answer(_), _))) {
