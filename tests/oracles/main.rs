@@ -13,6 +13,7 @@ mod collisions;
 mod ether_theft;
 mod exploits;
 mod false_alarms;
+mod funds;
 mod histories;
 mod hooks;
 mod intended;

@@ -15,7 +15,7 @@ const LAYERS: [(&str, &[&str]); 7] = [
     ("crates/evm", &["code", "evm"]),
     ("crates/analysis", &["solve", "lookahead"]),
     ("crates/world", &["recording", "input", "world", "harness"]),
-    ("crates/oracle", &["experiment", "proof", "attack", "judge", "oracle"]),
+    ("crates/oracle", &["experiment", "proof", "attack", "funds", "judge", "oracle"]),
     ("crates/search", &["tuning", "corpus", "search"]),
 ];
 

@@ -67,12 +67,15 @@ pub(super) fn level_sentences(proof: &Proof) -> impl Iterator<Item = String> {
 fn describe_culprit(harness: &Harness, sequence: &Sequence, culprit: &Culprit) -> Option<String> {
     match culprit {
         Culprit::EmptyHook { hook, caller } => Some(format!("`{hook}` is empty, so anyone can call `{caller}`.")),
-        Culprit::UnresetSlot { account, slot, preimages } => {
+        Culprit::UnresetSlot { account, slot, preimages } | Culprit::DecidingWrite { account, slot, preimages } => {
             let layout = layout_of_slot(harness, sequence, *account, *slot, preimages);
             let name = |address| story::name(harness, address);
             let slots = Slots::new(layout.as_deref(), preimages, &name);
             let [(variable, _)] = &slots.values(*slot, U256::ZERO)[..] else { return None };
-            Some(format!("The call pays `{variable}`, and does not reset it."))
+            Some(match culprit {
+                Culprit::DecidingWrite { .. } => format!("It works only because of the write to `{variable}`."),
+                _ => format!("The call pays `{variable}`, and does not reset it."),
+            })
         }
     }
 }

@@ -7,6 +7,7 @@
 
 pub mod attack;
 pub mod experiment;
+pub mod funds;
 pub mod judge;
 pub mod oracle;
 pub mod proof;

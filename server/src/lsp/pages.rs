@@ -13,6 +13,7 @@ use tower_lsp_server::ls_types::Uri;
 const PAGES: &[(&str, &str)] = &[
     ("annotations.md", include_str!("../../../docs/annotations.md")),
     ("experiments.md", include_str!("../../../docs/experiments.md")),
+    ("funds.md", include_str!("../../../docs/funds.md")),
     ("guide/record.md", include_str!("../../../docs/guide/record.md")),
     ("guide/upgrades.md", include_str!("../../../docs/guide/upgrades.md")),
     ("levels.md", include_str!("../../../docs/levels.md")),

@@ -8,13 +8,20 @@ use super::{
     shrink_queue::{Condition, Job},
 };
 use crate::work::Meter;
+use alloy_primitives::U256;
 use bellwether_evm::evm::Executor;
 use bellwether_finding::{self as finding, Finding, Shrinker};
 use bellwether_fork::budget::{self, Interrupted, catch};
-use bellwether_oracle::oracle::OracleSet;
+use bellwether_oracle::{
+    attack::{ID_BITS, numbers},
+    oracle::OracleSet,
+};
 use bellwether_source::project::Config;
-use bellwether_world::{harness::Checkpoints, input::Sequence};
-use std::{ops::ControlFlow, sync::Arc};
+use bellwether_world::{
+    harness::{Checkpoints, Harness},
+    input::Sequence,
+};
+use std::{collections::BTreeSet, ops::ControlFlow, sync::Arc};
 
 /// Transactions in one slice: about ten candidates of a sequence of two dozen calls, of which half have to be run. Heuristic.
 const SLICE: u64 = 128;
@@ -164,9 +171,13 @@ impl Shrinks {
         let harness = &session.harness;
         let before = slice.gas;
         let mut checkpoints = Checkpoints::default();
+        let first_amounts = amounts(harness, &first.sequence);
         let mut holds = |candidate: &Sequence| {
             if slice.is_over() || stop() {
                 return None;
+            }
+            if first.proof.has_ordinary_amounts && !amounts(harness, candidate).is_subset(&first_amounts) {
+                return Some(false);
             }
             let shown = (candidate, violation);
             let shows = finding::shows_while(harness, executor, oracles, &mut checkpoints, shown, |gas| {
@@ -186,4 +197,14 @@ impl Shrinks {
         *gas += slice.gas - before;
         ended || *gas >= FINDING_GAS
     }
+}
+
+/// The values and arguments of a sequence's transactions that are too large for an id, and are no account.
+fn amounts(harness: &Harness, sequence: &Sequence) -> BTreeSet<U256> {
+    let mut amounts = BTreeSet::new();
+    for call in &sequence.transactions {
+        let numbers = numbers(&harness.calls, call).into_iter().map(|(_, number)| number);
+        amounts.extend(numbers.chain([call.value]).filter(|amount| amount.bit_len() > ID_BITS));
+    }
+    amounts
 }

@@ -17,6 +17,11 @@ pub(crate) fn dust(amount: U256) -> U256 {
     amount / U256::from(1_000) + U256::from(1_000)
 }
 
+/// Whether a payout falls short by more than a fee or a rounding would explain: by a twentieth, and more than dust. Heuristic.
+pub(crate) fn is_much_less(paid: U256, due: U256) -> bool {
+    due.saturating_sub(paid) > dust(due).max(due / U256::from(20))
+}
+
 pub fn is_user(account: Address) -> bool {
     users().any(|user| user == account)
 }

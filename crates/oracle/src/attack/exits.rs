@@ -24,7 +24,7 @@ const MAX_IDS: usize = 2;
 /// The most work to get an exit past its guards. Heuristic.
 const REPAIR_WORK: Work = Work { runs: 8, gas: 4_000_000 };
 /// The wait after which a lock period is taken to have ended, in seconds: ten years.
-const LONGEST_LOCK: u64 = 10 * 365 * 86_400;
+pub(crate) const LONGEST_LOCK: u64 = 10 * 365 * 86_400;
 
 /// A call that pays its sender.
 pub(crate) struct Exit {

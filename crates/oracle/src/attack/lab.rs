@@ -52,7 +52,7 @@ pub struct Lab<'a> {
     pub(crate) runner: Runner<'a>,
     pub(crate) sequence: &'a Sequence,
     pub(crate) products: &'a Products,
-    pub(super) roles: &'a Roles,
+    pub(crate) roles: &'a Roles,
     /// Calls that led to new states.
     pub(crate) made: &'a MadeCalls,
     pub(crate) detect: &'a mut Detector<'a>,
@@ -73,6 +73,8 @@ pub struct Lab<'a> {
     /// The runs that are not charged to the search.
     pub(crate) free_runs: u64,
     pub(crate) subject: Subject<'a>,
+    /// For each account, one call of each of the subject's functions. Computed on first use.
+    pub(crate) subject_calls: BTreeMap<Address, Rc<[Transaction]>>,
     pub(super) creation: Option<Creation>,
     /// The transactions that concern the subject, unless it is the main instance.
     pub(super) focused_calls: Option<Vec<Transaction>>,
@@ -120,6 +122,7 @@ impl<'a> Lab<'a> {
             proofs: Proofs::default(),
             free_runs: 0,
             subject: Subject::main(&harness.calls),
+            subject_calls: BTreeMap::new(),
             creation: None,
             focused_calls: None,
             deposits: OnceCell::new(),

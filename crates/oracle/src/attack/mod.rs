@@ -29,9 +29,10 @@ mod waits;
 pub use self::lab::LastCall;
 pub(crate) use self::{
     ordinary::{Ordinary, UNIT},
-    roles::{Roles, numbers},
+    roles::Roles,
     sighting::Sighting,
     subject::Subject,
 };
 pub use control::NOT_CHECKED;
 pub use lab::Lab;
+pub use roles::{ID_BITS, numbers};

@@ -7,14 +7,14 @@ use super::{
 use crate::experiment::Transfer;
 use alloy_primitives::{U256, map::HashMap};
 use bellwether_evm::evm::{Executor, Outcome};
-use bellwether_world::input::{CallId, CallTable, Field, Transaction, Type};
+use bellwether_world::input::{CallId, CallTable, Field, InstanceId, Transaction, Type};
 use std::cell::LazyCell;
 
 /// A function counts as known after this many state-changing calls. From then on, one call in this many is sampled.
 /// Heuristic.
 const KNOWN: u32 = 16;
 /// A number of this many bits or fewer may be an id, or equal a balance change by chance. Heuristic.
-pub(super) const ID_BITS: usize = 8;
+pub const ID_BITS: usize = 8;
 
 #[derive(Debug, Clone, Default)]
 pub struct Roles {
@@ -31,6 +31,8 @@ struct Role {
     is_open: bool,
     /// Whether the function moved an asset out of a contract.
     pays: bool,
+    /// Whether it minted a token for its sender, as a reward.
+    mints: bool,
     amount: Option<Field>,
 }
 
@@ -50,10 +52,11 @@ impl Roles {
                 || transfers().any(|transfer| transfer.from != call.sender && before.has_code(transfer.from))
                 || moves_silently(table, callee(table, call), before, &seen.writes, &outcome.logs)
         });
-        let new = || Role { example: call.clone(), seen: 0, is_open: false, pays: false, amount: None };
+        let new = || Role { example: call.clone(), seen: 0, is_open: false, pays: false, mints: false, amount: None };
         let role = self.functions.entry(call.call).or_insert_with(new);
         role.seen = role.seen.saturating_add(1);
         role.is_open |= is_user(call.sender);
+        role.mints = role.mints || transfers().any(|transfer| transfer.from.is_zero() && transfer.to == call.sender);
         let is_due = role.seen < KNOWN || role.seen.is_multiple_of(KNOWN);
         if if role.pays { is_due && *pays } else { is_due || *pays } {
             let moved = Vec::from_iter(transfers().map(|transfer| transfer.amount).chain(differences()));
@@ -73,12 +76,27 @@ impl Roles {
         self.functions.get(&call).map(|function| &function.example)
     }
 
-    pub(super) fn amount(&self, call: CallId) -> Option<&Field> {
+    pub(crate) fn amount(&self, call: CallId) -> Option<&Field> {
         self.functions.get(&call)?.amount.as_ref()
     }
 
     pub(super) fn may_be_open(&self, call: CallId) -> bool {
         self.functions.get(&call).is_none_or(|function| function.is_open || function.seen < KNOWN)
+    }
+
+    /// Whether a function of an instance was seen to move an asset out of a contract.
+    pub fn has_payout(&self, instance: InstanceId) -> bool {
+        self.functions.iter().any(|(call, function)| call.target == instance && function.pays)
+    }
+
+    /// Whether a function may be an exit: it pays or mints.
+    pub(crate) fn may_reward(&self, call: CallId) -> bool {
+        self.may_pay(call) || self.functions.get(&call).is_some_and(|function| function.mints)
+    }
+
+    /// Whether a function has had an effect so often that its example is typical.
+    pub(crate) fn is_known(&self, call: CallId) -> bool {
+        self.functions.get(&call).is_some_and(|function| function.seen >= KNOWN)
     }
 
     pub(super) fn may_pay(&self, call: CallId) -> bool {
@@ -87,7 +105,7 @@ impl Roles {
 }
 
 /// The unsigned arguments of a call, also within structs and arrays.
-pub(crate) fn numbers(table: &CallTable, call: &Transaction) -> Vec<(Field, U256)> {
+pub fn numbers(table: &CallTable, call: &Transaction) -> Vec<(Field, U256)> {
     let (function, mut words) = (table.function(call.call), call.words(table));
     words.retain(|(field, _)| matches!(field.leaf(function), Some(Type::Uint(_))));
     words

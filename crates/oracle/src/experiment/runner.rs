@@ -3,13 +3,16 @@
 use super::{
     balances::Balances,
     intervention::{Override, Scenario},
-    ledger::Ledger,
+    ledger::{Asset, Ledger},
     run::{Record, Run},
     stub,
 };
 use alloy_primitives::{Address, B256, U256};
 use bellwether_evm::evm::{Call, CallTarget, Executor, Moment, Snapshot, Status, TEST_ADDRESS};
-use bellwether_world::harness::{Action, Harness};
+use bellwether_world::{
+    harness::{Action, Harness},
+    input::Transaction,
+};
 use revm::context::result::HaltReason;
 use std::{cell::OnceCell, rc::Rc};
 
@@ -74,6 +77,20 @@ impl<'a> Runner<'a> {
         })
     }
 
+    /// Runs one call, without details; `None` if the budget is spent.
+    pub(crate) fn step(&mut self, before: &Snapshot, transaction: Transaction) -> Option<Record> {
+        if self.is_exhausted() {
+            return None;
+        }
+        let call = self.harness.call(Action::Call(&transaction), before.moment());
+        Some(self.record(transaction, before.clone(), &call))
+    }
+
+    /// The state in which `holder` has `extra` more of an asset; `None` if no single slot holds its balance.
+    pub(crate) fn fund(&mut self, state: &Snapshot, asset: Asset, holder: Address, extra: U256) -> Option<Snapshot> {
+        self.balances.fund(self.harness, state, (asset, holder), extra)
+    }
+
     /// The digest of the first signature that the last call of the previous run recovered.
     pub(crate) fn last_digest(&self) -> Option<B256> {
         self.executor.signatures().first().map(|signature| signature.digest)
@@ -124,13 +141,18 @@ impl<'a> Runner<'a> {
         }
         self.executor.saturate(saturated);
         self.executor.set_detailed(at == scenario.last());
-        let outcome = self.executor.execute(&before, &call);
+        let record = self.record(transaction, before, &call);
         self.executor.set_detailed(false);
         self.executor.saturate(None);
+        Some(record)
+    }
+
+    fn record(&mut self, transaction: Transaction, before: Snapshot, call: &Call) -> Record {
+        let outcome = self.executor.execute(&before, call);
         if matches!(outcome.status, Status::Success | Status::Revert | Status::Halt(HaltReason::OutOfGas(_))) {
             self.gas = self.gas.saturating_add(outcome.gas);
         }
         let after = self.executor.after().clone();
-        Some(Record { transaction, outcome, before, after, ledger: OnceCell::new() })
+        Record { transaction, outcome, before, after, ledger: OnceCell::new() }
     }
 }

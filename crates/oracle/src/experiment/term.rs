@@ -77,9 +77,9 @@ pub enum Effect {
     LockedEther(Option<usize>),
     /// Delegated code writes this slot of an account, which the account's own code also uses.
     SharedSlot(Address, U256),
-    /// It uses the storage of another variable, as the proof's proof shows.
+    /// It uses the storage of another variable, as the finding's proof shows.
     Collision,
-    /// It makes the proof's annotation false.
+    /// It makes the finding's annotation false.
     BrokenAnnotation,
     /// It writes and returns what it does with the bug, which shows only inside the call.
     SameResults,

@@ -9,6 +9,7 @@ pub mod callee;
 pub(crate) mod caveats;
 pub mod checks;
 mod free_write;
+pub(crate) mod funds;
 pub mod gain;
 pub(crate) mod growth;
 pub mod hijack;

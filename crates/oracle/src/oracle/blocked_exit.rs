@@ -12,14 +12,16 @@ use super::{
 };
 use crate::{
     attack::{Lab, Ordinary, effects::is_customer, operators::refusals},
-    experiment::{Run, Scenario},
-    judge::{Judgement, first_exploit, first_violation, growth, liveness, solvency, stranded},
+    experiment::{Run, Scenario, Transfer},
+    judge::{Judgement, first_exploit, first_violation, funds::shortfall, growth, liveness, solvency, stranded},
     proof::{Cause, Checked::NotApplicable, Violation},
 };
 use alloy_primitives::map::HashSet;
 use bellwether_evm::evm::{Branch, CallTarget, Edge, Instruments, Status};
 
-const META: OracleMeta = oracle_meta!("blocked-exit", "Blocked withdrawal");
+pub(super) const META: OracleMeta = oracle_meta!("blocked-exit", "Blocked withdrawal");
+
+pub(super) const BLOCKED: Cause = Cause::Other("call can be blocked");
 
 #[derive(Debug)]
 pub(super) struct BlockedExit;
@@ -30,7 +32,7 @@ impl Oracle for BlockedExit {
     }
 
     fn traits(&self) -> Traits {
-        Traits { is_sampled: true, samples_panics: true, ..Traits::default() }
+        Traits { is_sampled: true, samples_panics: true, follows_funds: true, ..Traits::default() }
     }
 
     fn needs(&self) -> Needs {
@@ -49,10 +51,11 @@ impl Oracle for BlockedExit {
             && (execution.outcome.status != Status::Success
                 || !seen.failures.is_empty()
                 || !execution.call.value.is_zero()
+                || Transfer::all(&execution.outcome.logs).any(|it| it.from.is_zero() && it.to == execution.call.sender)
                 || has_loop(&seen.branches)
                 || seen.reads.iter().any(|read| read.address != contract))
         {
-            violations.add(function_place(harness, function), Cause::Other("call can be blocked"));
+            violations.add(function_place(harness, function), BLOCKED);
         }
     }
 
@@ -64,6 +67,7 @@ impl Oracle for BlockedExit {
         let judgement = first_violation(judges, |judge| judge(lab, &scenario))
             .or_try(|| liveness::broken_total(lab, &scenario, &run))
             .or_try(|| stranded::judge(lab, &scenario, &run))
+            .or_try(|| shortfall::judge(lab, &scenario))
             .or_try_if(lab.may_search && run.succeeded(), || search(lab, &scenario, &run))
             .or_try(|| liveness::forced_ether(lab, &scenario, &run))
             .or_try_if(run.succeeded() && has_loop(&run.branches), || growth::judge(lab, &scenario, &run));

@@ -25,6 +25,7 @@ mod intent;
 mod interface;
 mod layout_change;
 mod layout_collision;
+mod leads;
 mod meta;
 mod overflow;
 mod place;
@@ -53,6 +54,7 @@ pub use self::{
     intent::is_harness,
     layout_change::{LAYOUT_CHANGE, is_recomputed, layout_change, namespace_fault, proxy_overlap},
     layout_collision::LAYOUT_COLLISION,
+    leads::violation_of_lead,
     property::flipped_step,
     proxy_state::{LostState, PROXY_STATE, head_place, open_reinitializer, refused_migration},
     registry::{SAMPLED, all, enabled, find, is_attack, is_stated, only, sample_index, sampled, traits},

@@ -1,4 +1,4 @@
-//! `profit`: within one block, an attacker ends with more of one asset and no less of any other.
+//! `profit`: an attacker ends with more of one asset and no less of any other, within one block or out of another user's deposit.
 
 use super::{
     entry::{called, contract_place, function_place},
@@ -16,6 +16,7 @@ use crate::{
     experiment::Transfer,
     judge::{
         Judge, Judgement, first_exploit, first_violation,
+        funds::theft,
         gain::{self, claims, inflation, rounding},
     },
     proof::{Cause, Checked::NotApplicable, Violation},
@@ -26,10 +27,10 @@ use bellwether_world::{
     world::is_actor,
 };
 
-const META: OracleMeta = oracle_meta!("profit", "Risk-free profit");
+pub(super) const META: OracleMeta = oracle_meta!("profit", "Risk-free profit");
 
 const ONE_CALL: Cause = Cause::Other("an attacker profits from one call");
-const SEVERAL_CALLS: Cause = Cause::Other("an attacker profits without risk");
+pub(super) const SEVERAL_CALLS: Cause = Cause::Other("an attacker profits without risk");
 
 #[derive(Debug)]
 pub(super) struct Profit;
@@ -40,7 +41,7 @@ impl Oracle for Profit {
     }
 
     fn traits(&self) -> Traits {
-        Traits { ends_in_attack: true, is_sampled: true, ..Traits::default() }
+        Traits { ends_in_attack: true, follows_funds: true, is_sampled: true, ..Traits::default() }
     }
 
     fn needs(&self) -> Needs {
@@ -96,6 +97,7 @@ impl Oracle for Profit {
         let gain = if is_one_call == wants_one_call { gain::judge(lab, &scenario) } else { NotApplicable };
         let judgement = gain
             .or_try(|| first_violation(others, |judge| judge(lab, &scenario)))
+            .or_try_if(!wants_one_call, || theft::judge(lab, &scenario))
             .or_try(|| search(lab, wants_one_call));
         Some(lab.unfocus(judgement))
     }

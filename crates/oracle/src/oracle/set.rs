@@ -26,7 +26,7 @@ use bellwether_source::{
 };
 use bellwether_world::{
     harness::{Harness, HarnessKind},
-    input::{CallId, CallTable, MadeCalls, Sequence, Transaction},
+    input::{CallId, CallTable, MadeCalls, Sequence, Setup, Transaction},
 };
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -133,6 +133,26 @@ impl OracleSet {
     /// Whether the set contains a sampled oracle.
     pub fn samples(&self) -> bool {
         self.oracles.iter().any(|(.., sampled)| sampled.is_some())
+    }
+
+    /// The id of an oracle in the set that judges the leads of a [`FundsSearch`](crate::funds::FundsSearch).
+    pub fn funds_oracle(&self) -> Option<&'static str> {
+        self.oracles.iter().find(|(oracle, ..)| oracle.traits().follows_funds).map(|(oracle, ..)| oracle.meta().id)
+    }
+
+    /// Runs a search in a lab that has the learned roles, and judges nothing. Also returns its number of transactions.
+    pub fn in_lab<T>(&self, harness: &Harness, setup: &Setup, search: impl FnOnce(&mut Lab<'_>) -> T) -> (T, u64) {
+        let sequence = Sequence { setup: setup.clone(), transactions: Vec::new() };
+        let mut judge = |_: &Executor, _: &Outcome| Vec::new();
+        let mut lab = Lab::new(
+            harness,
+            harness.executor(),
+            (&sequence, None),
+            (&self.roles, &self.made),
+            &self.products,
+            &mut judge,
+        );
+        (search(&mut lab), lab.runner.runs())
     }
 
     /// The instrumentation that an executor needs for these oracles.

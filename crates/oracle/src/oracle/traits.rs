@@ -15,6 +15,8 @@ pub struct Traits {
     pub user_check: Option<UserCheck>,
     /// It builds attacks around ordinary calls, so a fuzzer shows it only a sample of its transactions.
     pub is_sampled: bool,
+    /// It judges the leads of the search that follows the funds.
+    pub follows_funds: bool,
     /// Its sample includes calls that panic.
     pub samples_panics: bool,
     /// It reports actions that their sender may not take. A signature counts as authorisation.

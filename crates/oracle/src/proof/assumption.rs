@@ -95,6 +95,8 @@ assumptions! {
         Information: OnlyDependencies "the calls and the failure are all in dependencies",
         Information: GuessedDependency "it checks a dependency that Bellwether has guessed",
         Information: PermittedByStandIn "a stand-in answers that the caller is allowed, so add the real contract to `[world]`",
+        Information: FuzzedSetting(function) "it needs numbers that the fuzzer made up for the owner's `{function}`",
+        Information: Forfeit "the call may be meant to end the holder's claim, as an expiry does",
         Information: Overpayment "it takes only ether that another call sent and did not use, as a router's refund does",
         Information: UncashedGain "no call turns the larger number into an asset, so it may be a debt or a count",
         Information: VictimChoseAttacker "the victim passes the attacker's contract as a dependency, and loses only what it sends",

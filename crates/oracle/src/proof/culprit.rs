@@ -7,6 +7,8 @@ use bellwether_evm::evm::Preimage;
 pub enum Culprit {
     /// The slot that holds a claim, and that its payout leaves as it is. The hashes name it.
     UnresetSlot { account: Address, slot: U256, preimages: Vec<Preimage> },
+    /// The write of the blamed call without which the attack gains nothing.
+    DecidingWrite { account: Address, slot: U256, preimages: Vec<Preimage> },
     /// The project's empty override of a function that an inherited function calls.
     EmptyHook { hook: String, caller: String },
 }

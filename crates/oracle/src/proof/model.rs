@@ -35,6 +35,8 @@ pub struct Proof {
     pub culprit: Option<Culprit>,
     /// Whether the same calls are safe without reentrancy.
     pub needs_callback: bool,
+    /// Whether its payments are round and of an ordinary size, so that shrinking should keep them.
+    pub has_ordinary_amounts: bool,
     /// The attack's first call, if it works only once.
     pub initializer: Option<CallId>,
     /// A sentence on a setting that the finding depends on.

@@ -108,9 +108,9 @@ const ORACLES: &[OracleSetting] = oracles! {
     "token-standard", "123", Warning,
         "A token or vault breaks a rule of ERC-20, ERC-721, ERC-1155, ERC-2612 or ERC-4626";
     "blocked-exit", "113", Warning,
-        "An unprivileged account can make another user's withdrawal or call revert";
+        "A user's withdrawal or call can be made to revert, or to pay less";
     "profit", "114", Warning,
-        "An attacker profits within one block by inflating shares, moving a price or repeating a round trip";
+        "An attacker takes other users' deposits, or profits by inflating shares, moving a price or repeating a round trip";
     "signature-replay", "121", Warning,
         "A signature works twice or for other arguments, or an invalid one is accepted";
     "annotation", "110", Error,

@@ -9,6 +9,7 @@ mod constructor;
 mod counters;
 mod deploy;
 mod first_runs;
+mod funds;
 mod indirect;
 mod invert;
 mod low_gas;
@@ -66,6 +67,7 @@ impl Stages {
             ("replay", Box::new(replay::Replay)),
             (DEPLOY, Box::new(deploy::Deploy::default())),
             ("confirm-states", Box::new(confirm_states::ConfirmStates)),
+            ("funds", Box::new(funds::Funds::default())),
             (UNIT_TESTS, Box::new(unit_tests::UnitTests::of(&cx.session))),
             ("first-runs", Box::new(first_runs::FirstRuns::of(calls))),
             ("seed", Box::new(seed::Seed::default())),
