@@ -1,0 +1,77 @@
+//! Fuzzes generated contracts that hold funds, without rules: each with a planted accounting bug, and its correct twin.
+
+mod generator;
+mod kinds;
+#[path = "../support/mod.rs"]
+mod support;
+
+use kinds::{KINDS, Kind};
+use serde_json::Value;
+use std::{
+    error::Error,
+    fs,
+    path::Path,
+    process::{Command, ExitCode},
+};
+use support::{
+    arguments::Arguments,
+    report::{exit_code, line},
+};
+
+const USAGE: &str = "usage: cargo bench --bench funds -- EXECUTABLE [--held-out] [--only KIND,...] [--seeds N] [--first-seed N] [--executions N]";
+
+fn main() -> ExitCode {
+    exit_code(run(), USAGE)
+}
+
+fn run() -> Result<(), Box<dyn Error>> {
+    let mut arguments = Arguments::of_process();
+    let is_held_out = arguments.flag("--held-out");
+    let only = arguments.list("--only")?;
+    let seeds = arguments.seeds()?;
+    let executions = arguments.number("--executions", 60_000)?;
+    let [executable] = arguments.paths()?;
+    let executable = std::path::absolute(executable)?;
+
+    let kinds = KINDS.iter().filter(|kind| kind.is_held_out == is_held_out);
+    let (mut found, mut alarms, mut runs) = (0, 0, 0);
+    for kind in kinds.filter(|kind| only.is_empty() || only.iter().any(|name| name == kind.name)) {
+        for seed in seeds.clone() {
+            let bug = first_alarm(&executable, kind, seed, true, executions)?;
+            let twin = first_alarm(&executable, kind, seed, false, executions)?;
+            found += usize::from(bug.is_some());
+            alarms += usize::from(twin.is_some());
+            runs += 1;
+            let twin = twin.map(|alarm| format!("; twin: {alarm}")).unwrap_or_default();
+            line(&format!("{} {seed}: {}{twin}", kind.name, bug.as_deref().unwrap_or("missed")));
+        }
+    }
+    line(&format!("{found} of {runs} bugs found, and {alarms} alarms on their twins"));
+    Ok(())
+}
+
+/// The oracle and the transaction count of a contract's first error or warning.
+fn first_alarm(
+    executable: &Path,
+    kind: &Kind,
+    seed: u64,
+    has_bug: bool,
+    executions: u64,
+) -> Result<Option<String>, Box<dyn Error>> {
+    let project = tempfile::tempdir()?;
+    fs::create_dir(project.path().join("src"))?;
+    fs::write(project.path().join("foundry.toml"), "[profile.default]\n")?;
+    fs::write(project.path().join("src/Pool.sol"), generator::contract(kind, seed, has_bug))?;
+    let output = Command::new(executable)
+        .args(["fuzz", "--fail-fast", "--workers=1", "--format=json"])
+        .args([format!("--seed={seed}"), format!("--executions={executions}")])
+        .current_dir(project.path())
+        .output()?;
+    if !matches!(output.status.code(), Some(0 | 1)) {
+        return Err(format!("{} {seed} did not run: {}", kind.name, String::from_utf8_lossy(&output.stderr)).into());
+    }
+    let report: Value = serde_json::from_slice(&output.stdout)?;
+    let mut findings = report["findings"].as_array().into_iter().flatten();
+    let alarm = findings.find(|finding| matches!(finding["severity"].as_str(), Some("error" | "warning")));
+    Ok(alarm.map(|it| format!("{} after {} transactions", it["oracle"].as_str().unwrap_or_default(), it["executions"])))
+}
