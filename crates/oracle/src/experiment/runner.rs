@@ -7,11 +7,11 @@ use super::{
     run::{Record, Run},
     stub,
 };
-use alloy_primitives::{Address, B256, U256};
+use alloy_primitives::{Address, B256, U256, map::HashMap};
 use bellwether_evm::evm::{Call, CallTarget, Executor, Moment, Snapshot, Status, TEST_ADDRESS};
 use bellwether_world::{
     harness::{Action, Harness},
-    input::Transaction,
+    input::{CallId, Transaction},
 };
 use revm::context::result::HaltReason;
 use std::{cell::OnceCell, rc::Rc};
@@ -30,12 +30,22 @@ pub(crate) struct Runner<'a> {
     budget: u64,
     /// The gas used so far, excluding gas burnt by invalid instructions.
     gas: u64,
+    /// For each slot that a [step](Self::step) has read, the function that read it; `None` if several did.
+    readers: HashMap<(Address, U256), Option<CallId>>,
 }
 
 impl<'a> Runner<'a> {
     /// A runner that starts no run after `budget` transactions, `balanceOf` calls included.
     pub(crate) fn new(harness: &'a Harness, executor: Executor, budget: u64) -> Self {
-        Self { harness, executor, balances: Balances::default(), previous: None, budget, gas: 0 }
+        Self {
+            harness,
+            executor,
+            balances: Balances::default(),
+            previous: None,
+            budget,
+            gas: 0,
+            readers: HashMap::default(),
+        }
     }
 
     /// The transactions executed so far.
@@ -83,7 +93,18 @@ impl<'a> Runner<'a> {
             return None;
         }
         let call = self.harness.call(Action::Call(&transaction), before.moment());
-        Some(self.record(transaction, before.clone(), &call))
+        let record = self.record(transaction, before.clone(), &call);
+        let function = record.transaction.call;
+        for read in &self.executor.observation().reads {
+            let reader = self.readers.entry((read.address, read.slot)).or_insert(Some(function));
+            *reader = reader.filter(|reader| *reader == function);
+        }
+        Some(record)
+    }
+
+    /// Whether a step of another function has read a slot.
+    pub(crate) fn is_read_beside(&self, function: CallId, slot: (Address, U256)) -> bool {
+        self.readers.get(&slot).is_some_and(|reader| *reader != Some(function))
     }
 
     /// The state in which `holder` has `extra` more of an asset; `None` if no single slot holds its balance.

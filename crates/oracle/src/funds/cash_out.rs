@@ -122,6 +122,8 @@ impl<'a> CashOut<'a> {
         let mut enabled = vec![history.clone()];
         for _ in 0..depth {
             enabled = enabled.iter().flat_map(|history| self.enable(lab, history, account)).collect();
+            // Pairs of unrelated calls, such as setters, would use up the budget.
+            enabled.retain(|history| depth == 1 || may_enable(lab, history.last()));
             let mut exits = Vec::new();
             for history in &enabled {
                 // A guard may compare the time that has passed, and so not show when it opens.
@@ -187,6 +189,11 @@ pub(crate) fn exit(
 ) -> Option<(Worth, History)> {
     let next = history.then(lab, call).ok()?;
     Some((worth(history, next.last(), account)?, next))
+}
+
+/// Whether a step can change what another function does: it makes an id, or writes a slot that one has read.
+fn may_enable(lab: &Lab<'_>, step: &Step) -> bool {
+    !step.ids.is_empty() || step.writes.iter().any(|slot| lab.runner.is_read_beside(step.call.call, *slot))
 }
 
 /// `None` if the step after a history is no exit of the account.
