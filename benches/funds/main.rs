@@ -34,7 +34,9 @@ fn run() -> Result<(), Box<dyn Error>> {
     let executable = std::path::absolute(executable)?;
 
     let kinds = KINDS.iter().filter(|kind| kind.is_held_out == is_held_out);
-    let (mut found, mut alarms, mut runs) = (0, 0, 0);
+    let mut found = 0;
+    let mut alarms = 0;
+    let mut runs = 0;
     for kind in kinds.filter(|kind| only.is_empty() || only.iter().any(|name| name == kind.name)) {
         for seed in seeds.clone() {
             let bug = first_alarm(&executable, kind, seed, true, executions)?;

@@ -26,7 +26,8 @@ pub fn fails_on(finding: &Finding, before: &Arc<Build>, programs: &Arc<Programs>
 
 /// The finding that its calls make on an earlier build, if that is at least as serious.
 fn finding_on(finding: &Finding, before: &Arc<Build>, programs: &Arc<Programs>, config: &Config) -> Option<Finding> {
-    let (build, saved) = (&finding.harness.build, Saved::read(&finding.to_json("")).ok()?);
+    let build = &finding.harness.build;
+    let saved = Saved::read(&finding.to_json("")).ok()?;
     let contract = predecessor(before, build, finding.harness.contract)?;
     let plan = |id| Harness::with_config(before.clone(), programs.clone(), id, config).ok();
     let harness = Arc::new(match saved.suite(build).ok()? {

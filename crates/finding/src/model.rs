@@ -123,13 +123,18 @@ impl Finding {
 
     /// The location used for deduplication: the function at fault, or else the violation's location.
     pub(super) fn own_place(&self) -> Place {
-        self.call_site.filter(|_| self.proof.blame.is_some()).unwrap_or(self.violation.place)
+        match self.call_site {
+            Some(function) if self.proof.blame.is_some() => function,
+            _ => self.violation.place,
+        }
     }
 
     /// The file and line of the violation in a dependency, if the finding is reported at a call site.
     pub fn dependency_line(&self) -> Option<(&str, u32)> {
-        let Place { source, span, .. } =
-            self.call_site.filter(|_| self.proof.blame.is_none()).and(Some(self.violation.place))?;
+        if self.call_site.is_none() || self.proof.blame.is_some() {
+            return None;
+        }
+        let Place { source, span, .. } = self.violation.place;
         let source = self.harness.build.source(source);
         Some((&source.name, source.lines.line(span.start)))
     }

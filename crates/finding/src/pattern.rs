@@ -95,10 +95,13 @@ fn attacked_code(finding: &Finding) -> String {
 
 /// The comment that ends the line of an error or a warning.
 fn comment(finding: &Finding) -> &str {
+    if !finding.level.is_serious() {
+        return "";
+    }
     let place = finding.violation.place;
     let rest = finding.harness.build.source(place.source).text.get(place.span.end as usize..).unwrap_or_default();
     let comment = rest.split(['\n', '\r']).next().and_then(|line| line.split_once("//"));
-    comment.filter(|_| finding.level.is_serious()).map_or("", |(_, comment)| comment)
+    comment.map_or("", |(_, comment)| comment)
 }
 
 fn is_in_function(finding: &Finding) -> bool {

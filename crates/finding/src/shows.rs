@@ -44,7 +44,8 @@ pub fn last_violations(
     oracles: &mut OracleSet,
     sequence: &Sequence,
 ) -> Vec<Violation> {
-    let (mut checkpoints, goes_on) = (Checkpoints::default(), &mut |_| ControlFlow::Continue(()));
+    let mut checkpoints = Checkpoints::default();
+    let goes_on = &mut |_| ControlFlow::Continue(());
     judge_last(harness, executor, oracles, &mut checkpoints, sequence, goes_on).unwrap_or_default()
 }
 

@@ -47,7 +47,8 @@ impl Stage for Funds {
 
     fn run(&mut self, cx: &mut Context, _: &mut Executor, _: &mut TransactionBudget<'_>) {
         let Some(oracle) = cx.oracles.funds_oracle() else { return };
-        let (meter, root) = (Meter::start(), cx.roots[0].clone());
+        let meter = Meter::start();
+        let root = cx.roots[0].clone();
         // An interrupted step must not be repeated at once.
         self.due = self.due.max(cx.experiments.all_work()) + SECOND / 100;
         let rng = || search_rng(cx.session.seed ^ (cx.index as u64).rotate_right(8));
