@@ -3,14 +3,14 @@
 #     docker build -t bellwether .
 #     docker run --rm -v "$PWD:/project" bellwether fuzz --seconds 600
 
-FROM rust:1.93-bookworm AS build
+FROM rust:1.100-bookworm AS build
 WORKDIR /bellwether
 COPY . .
 # For `--version`: --build-arg BELLWETHER_COMMIT=$(git rev-parse --short=8 HEAD)
 ARG BELLWETHER_COMMIT
 RUN cargo build --profile dist --locked --package bellwether-server --bin bellwether
 
-FROM node:22-bookworm-slim
+FROM node:26-bookworm-slim
 # Debian's stable release pins the versions, apart from fixes.
 # hadolint ignore=DL3008
 RUN apt-get update \

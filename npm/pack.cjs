@@ -59,7 +59,7 @@ function packAll(dist) {
     description: "A Solidity fuzzer and language server for Foundry and Hardhat projects",
     keywords: ["solidity", "fuzzing", "foundry", "hardhat", "language-server"],
     bin: { bellwether: "bin/bellwether.cjs" },
-    engines: { node: ">=20" },
+    engines: { node: ">=26" },
     optionalDependencies,
   };
   pack(dist, launcher, (folder) => {

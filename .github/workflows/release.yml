@@ -1,5 +1,5 @@
 # Builds an archive, an npm package and a .vsix for each entry of .github/platforms.json, and has each of them find a planted bug on
-# its platform. A tag such as `v0.1.1`, which must be the version in Cargo.toml, then publishes them. A manual run publishes nothing.
+# its platform. A tag such as `v0.2.0`, which must be the version in Cargo.toml, then publishes them. A manual run publishes nothing.
 name: Release
 
 on:
@@ -60,11 +60,11 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
       - name: Build
         run: |
-          rustup toolchain install 1.93 --profile minimal --target "$TARGET" --no-self-update
-          cargo +1.93 build --profile dist --locked --target "$TARGET" -p bellwether-server --bin bellwether
+          rustup toolchain install 1.100 --profile minimal --target "$TARGET" --no-self-update
+          cargo +1.100 build --profile dist --locked --target "$TARGET" -p bellwether-server --bin bellwether
       - name: Pack the archive
         run: .github/pack.sh "$TARGET" "target/$TARGET/dist" dist
       - name: Pack the extension
@@ -88,7 +88,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
       - uses: actions/download-artifact@v7
         with:
           pattern: build-*
@@ -128,7 +128,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       - uses: actions/download-artifact@v7
         with:
           name: release
@@ -144,10 +144,9 @@ jobs:
       contents: write
       id-token: write # npm's trusted publishing
     steps:
-      # Its npm is newer than 11.5.1, which trusted publishing needs.
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
       - uses: actions/download-artifact@v7
         with:
           name: release

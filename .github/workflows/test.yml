@@ -32,13 +32,13 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       - name: Test the npm package and the action
         run: node --test npm/test/*.test.cjs .github/actions/fuzz/*.test.cjs
       - name: Build
         run: |
-          rustup toolchain install 1.93 --profile minimal --no-self-update
-          rustup default 1.93
+          rustup toolchain install 1.100 --profile minimal --no-self-update
+          rustup default 1.100
           cargo test --workspace --locked --no-run
       - name: Find a planted bug with each package
         run: |

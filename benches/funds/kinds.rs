@@ -12,7 +12,7 @@ pub(crate) struct Kind {
     pub(crate) functions: &'static [&'static str],
 }
 
-pub(crate) const KINDS: [Kind; 12] = [
+pub(crate) const KINDS: [Kind; 18] = [
     Kind {
         name: "cooldown",
         is_held_out: false,
@@ -102,7 +102,7 @@ pub(crate) const KINDS: [Kind; 12] = [
     },
     Kind {
         name: "merge",
-        is_held_out: true,
+        is_held_out: false,
         state: "struct Lock { address owner; uint256 value; uint256 end; } mapping(uint256 => Lock) public locks; uint256 public last;",
         functions: &[
             "function create($only) external $pay returns (uint256) { $take locks[++last] = Lock(msg.sender, $net, block.timestamp + $lock); return last; }",
@@ -112,7 +112,7 @@ pub(crate) const KINDS: [Kind; 12] = [
     },
     Kind {
         name: "subscription",
-        is_held_out: true,
+        is_held_out: false,
         state: "struct Plan { address seller; uint256 prepaid; uint256 since; uint256 charged; } mapping(address => Plan) public plans;",
         functions: &[
             "function subscribe($amount address seller) external $pay { $take require(plans[msg.sender].prepaid == 0); plans[msg.sender] = Plan(seller, $net, block.timestamp, 0); }",
@@ -123,7 +123,7 @@ pub(crate) const KINDS: [Kind; 12] = [
     },
     Kind {
         name: "rounds",
-        is_held_out: true,
+        is_held_out: false,
         state: "mapping(uint256 => mapping(address => uint256)) public pledged; mapping(address => uint256) public roundOf; uint256 immutable born = block.timestamp;",
         functions: &[
             "function pledge($only) external $pay { $take uint256 round = (block.timestamp - born) / $lock; require(roundOf[msg.sender] == round || pledged[roundOf[msg.sender]][msg.sender] == 0); roundOf[msg.sender] = round; pledged[round][msg.sender] += $net; }",
@@ -133,13 +133,79 @@ pub(crate) const KINDS: [Kind; 12] = [
     },
     Kind {
         name: "votes",
-        is_held_out: true,
+        is_held_out: false,
         state: "mapping(address => uint256) public stake; mapping(address => uint256) public votes; mapping(address => address) public proxy;",
         functions: &[
             "function enter($only) external $pay { $take if (proxy[msg.sender] == address(0)) proxy[msg.sender] = msg.sender; stake[msg.sender] += $net; votes[proxy[msg.sender]] += $net; }",
             "function delegate(address to) external { require(to != address(0) && stake[msg.sender] > 0); votes[proxy[msg.sender]] -= stake[msg.sender]; votes[to] += stake[msg.sender]; proxy[msg.sender] = to; }",
             "function reset(address who) external { require(msg.sender == admin); «votes[proxy[who]] = 0;¦votes[proxy[who]] -= stake[who]; votes[who] += stake[who];» proxy[who] = who; }",
             "function quit() external { uint256 due = stake[msg.sender]; stake[msg.sender] = 0; votes[proxy[msg.sender]] -= due; _send(msg.sender, due); }",
+        ],
+    },
+    Kind {
+        name: "roster",
+        is_held_out: true,
+        state: "struct Member { address wallet; uint256 savings; uint256 until; } Member[] public members; mapping(address => uint256) public seat;",
+        functions: &[
+            "function enroll($only) external $pay { $take require(seat[msg.sender] == 0); members.push(Member(msg.sender, $net, block.timestamp + $lock)); seat[msg.sender] = members.length; }",
+            "function save($only) external $pay { $take require(seat[msg.sender] != 0); members[seat[msg.sender] - 1].savings += $net; }",
+            "function resign() external { uint256 place = seat[msg.sender]; require(place != 0); Member memory m = members[place - 1]; require(block.timestamp >= m.until); Member memory moved = members[members.length - 1]; members[place - 1] = moved; «¦seat[moved.wallet] = place;» members.pop(); delete seat[msg.sender]; _send(msg.sender, m.savings); }",
+        ],
+    },
+    Kind {
+        name: "crowdfunding",
+        is_held_out: true,
+        state: "struct Campaign { address founder; uint256 goal; uint256 raised; uint256 deadline; bool paid; } Campaign[] public campaigns; mapping(uint256 => mapping(address => uint256)) public backed;",
+        functions: &[
+            "function launch(address founder, uint256 goal) external returns (uint256) { require(msg.sender == admin && founder != address(0) && goal > 0); campaigns.push(Campaign(founder, goal, 0, block.timestamp + $lock, false)); return campaigns.length - 1; }",
+            "function back($amount uint256 id) external $pay { $take Campaign storage c = campaigns[id]; require(block.timestamp < c.deadline); c.raised += $net; backed[id][msg.sender] += $net; }",
+            "function payOut(uint256 id) external { Campaign storage c = campaigns[id]; require(msg.sender == c.founder && block.timestamp >= c.deadline && c.raised >= c.goal && !c.paid); uint256 due = c.raised; c.paid = true; «c.raised = 0;¦» _send(msg.sender, due); }",
+            "function refund(uint256 id) external { Campaign storage c = campaigns[id]; require(block.timestamp >= c.deadline && c.raised < c.goal); uint256 due = backed[id][msg.sender]; backed[id][msg.sender] = 0; _send(msg.sender, due); }",
+        ],
+    },
+    Kind {
+        name: "rewards",
+        is_held_out: true,
+        state: "struct Staker { uint256 size; uint256 index; uint256 earned; } mapping(address => Staker) public stakers; uint256 public total; uint256 public index;",
+        functions: &[
+            "function stake($only) external $pay { $take Staker storage s = stakers[msg.sender]; if (s.size > 0) { s.earned += s.size * (index - s.index) / 1e18; «s.index = index;¦» } «¦s.index = index;» s.size += $net; total += $net; }",
+            "function distribute($only) external $pay { $take require(msg.sender == admin && total > 0); index += $net * 1e18 / total; }",
+            "function harvest() external { Staker storage s = stakers[msg.sender]; uint256 due = s.earned + s.size * (index - s.index) / 1e18; s.earned = 0; s.index = index; _send(msg.sender, due); }",
+            "function unstake(uint256 part) external { Staker storage s = stakers[msg.sender]; require(part <= s.size); s.earned += s.size * (index - s.index) / 1e18; s.index = index; s.size -= part; total -= part; _send(msg.sender, part); }",
+        ],
+    },
+    Kind {
+        name: "escrow",
+        is_held_out: true,
+        state: "struct Deal { address buyer; address seller; uint256 price; uint256 deadline; bool done; } Deal[] public deals;",
+        functions: &[
+            "function buy($amount address seller) external $pay returns (uint256) { $take require(seller != address(0) && seller != address(this)); deals.push(Deal(msg.sender, seller, $net, block.timestamp + $lock, false)); return deals.length - 1; }",
+            "function confirm(uint256 id) external { Deal storage d = deals[id]; require(msg.sender == d.buyer && !d.done); d.done = true; _send(d.seller, d.price); }",
+            "function decline(uint256 id) external { Deal storage d = deals[id]; require(msg.sender == d.seller && !d.done); d.done = true; _send(d.buyer, d.price); }",
+            "function reclaim(uint256[] calldata ids) external { uint256 due; for (uint256 i; i < ids.length; i++) { Deal storage d = deals[ids[i]]; require(msg.sender == d.buyer && !d.done && block.timestamp >= d.deadline); due += d.price; «¦d.done = true;» } «for (uint256 i; i < ids.length; i++) deals[ids[i]].done = true;¦» _send(msg.sender, due); }",
+        ],
+    },
+    Kind {
+        name: "auction",
+        is_held_out: true,
+        state: "address public leader; uint256 public highest; uint256 public end; mapping(address => uint256) public owed; mapping(address => uint256) public lotsWon;",
+        functions: &[
+            "function bid($only) external $pay { $take require($net > highest); if (leader == address(0)) { end = block.timestamp + $lock; } else { require(block.timestamp < end); owed[leader] «=¦+=» highest; } leader = msg.sender; highest = $net; }",
+            "function sell() external { require(msg.sender == admin && leader != address(0) && block.timestamp < end); lotsWon[leader] += 1; owed[admin] += highest; leader = address(0); highest = 0; }",
+            "function lapse() external { require(leader != address(0) && block.timestamp >= end); owed[leader] += highest; leader = address(0); highest = 0; }",
+            "function withdraw() external { uint256 due = owed[msg.sender]; owed[msg.sender] = 0; _send(msg.sender, due); }",
+        ],
+    },
+    Kind {
+        name: "insurance",
+        is_held_out: true,
+        state: "struct Policy { address insurer; address holder; uint256 cover; uint256 expiry; bool open; } Policy[] public policies; mapping(address => uint256) public capital; mapping(address => uint256) public reserved;",
+        functions: &[
+            "function provide($only) external $pay { $take capital[msg.sender] += $net; }",
+            "function insure(address holder, uint256 cover) external returns (uint256) { require(holder != address(0) && cover <= capital[msg.sender] - reserved[msg.sender]); reserved[msg.sender] += cover; policies.push(Policy(msg.sender, holder, cover, block.timestamp + $lock, true)); return policies.length - 1; }",
+            "function settle(uint256 id, uint256 loss) external { Policy storage p = policies[id]; require(msg.sender == admin && p.open && block.timestamp < p.expiry && loss <= p.cover); p.open = false; reserved[p.insurer] -= «loss¦p.cover»; capital[p.insurer] -= loss; capital[p.holder] += loss; }",
+            "function expire(uint256 id) external { Policy storage p = policies[id]; require(p.open && block.timestamp >= p.expiry); p.open = false; reserved[p.insurer] -= p.cover; }",
+            "function withdraw(uint256 part) external { require(part <= capital[msg.sender] - reserved[msg.sender]); capital[msg.sender] -= part; _send(msg.sender, part); }",
         ],
     },
 ];

@@ -20,7 +20,7 @@ use support::{
     report::{exit_code, line},
 };
 
-const USAGE: &str = "usage: cargo bench --bench real -- EXECUTABLE FOLDER [--held-out] [--no-rule] [--tests] [--fixed] \
+const USAGE: &str = "usage: cargo bench --bench real -- EXECUTABLE FOLDER [--held-out] [--new] [--no-rule] [--tests] [--fixed] \
                      [--together] [--only PROJECT[:BUG],...] [--seeds N] [--seconds N] [--forge PROGRAM]";
 
 struct Options {
@@ -80,6 +80,7 @@ fn main() -> ExitCode {
 
 fn run() -> Result<(), Box<dyn Error>> {
     let mut arguments = Arguments::of_process();
+    let lists = if arguments.flag("--new") { "benches/real/new" } else { "benches/real/projects" };
     let held_out = arguments.flag("--held-out");
     let has_rules = !arguments.flag("--no-rule");
     let has_tests = arguments.flag("--tests");
@@ -95,7 +96,7 @@ fn run() -> Result<(), Box<dyn Error>> {
 
     line("| Project | Bug | Seed | Reported | Other errors and warnings |\n|---|---|---:|---|---|");
     let mut results = Vec::new();
-    for (name, project) in chosen_projects(held_out, &only)? {
+    for (name, project) in chosen_projects(lists, held_out, &only)? {
         let variant = format!("{name}-{}{}{}", u8::from(has_rules), u8::from(has_tests), u8::from(is_fixed));
         let copy = Path::new(env!("CARGO_TARGET_TMPDIR")).join("real").join(variant);
         let runs = Runs { options: &options, project: &project, original: folder.join(&name), copy };
@@ -137,8 +138,8 @@ fn run() -> Result<(), Box<dyn Error>> {
 }
 
 /// The projects of one half, with the bugs that `only` names, or with all if it is empty.
-fn chosen_projects(held_out: bool, only: &[String]) -> Result<BTreeMap<String, Project>, Box<dyn Error>> {
-    let mut projects = projects()?;
+fn chosen_projects(lists: &str, held_out: bool, only: &[String]) -> Result<BTreeMap<String, Project>, Box<dyn Error>> {
+    let mut projects = projects(lists)?;
     projects.retain(|_, project| project.held_out == held_out);
     let selects = |word: &str, name: &str, bug: &Bug| word == name || word == format!("{name}:{}", bug.id);
     for word in only {
@@ -152,9 +153,9 @@ fn chosen_projects(held_out: bool, only: &[String]) -> Result<BTreeMap<String, P
     Ok(projects)
 }
 
-fn projects() -> Result<BTreeMap<String, Project>, Box<dyn Error>> {
+fn projects(lists: &str) -> Result<BTreeMap<String, Project>, Box<dyn Error>> {
     let mut projects = BTreeMap::new();
-    for entry in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/real/projects"))? {
+    for entry in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(lists))? {
         let entry = entry?;
         if let Some(name) = entry.file_name().to_string_lossy().strip_suffix(".json") {
             projects.insert(name.to_owned(), serde_json::from_slice(&fs::read(entry.path())?)?);

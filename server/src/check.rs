@@ -6,6 +6,7 @@ mod arguments;
 mod breakage;
 mod compile;
 mod edits;
+mod facts;
 mod finished;
 mod hook;
 mod project;

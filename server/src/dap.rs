@@ -1,6 +1,7 @@
 //! `bellwether dap`: a debug adapter on standard input and output. It moves through the trace of a finding or a test, forwards and
 //! back, and changes nothing.
 
+mod breakpoints;
 mod launch;
 mod navigation;
 mod session;
@@ -12,8 +13,11 @@ use anyhow::Result;
 use bellwether_finding::TracedRun;
 use dapts::{Capabilities, InitializeRequestArguments};
 use launch::Launched;
-use session::Session;
-use std::{io, process::ExitCode};
+use session::{Origin, Session};
+use std::{
+    io::{self, BufReader},
+    process::ExitCode,
+};
 use wire::Connection;
 
 /// Options of `bellwether dap`.
@@ -28,21 +32,22 @@ pub(crate) struct Arguments {
 
 /// Serves one debugging session.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
-    let mut connection = Connection::new(io::stdin().lock(), io::stdout().lock());
-    let mut first_line = 1;
+    let mut connection = Connection::new(BufReader::new(io::stdin()), io::stdout().lock());
+    let mut origin = Origin { line: 1, column: 1 };
     while let Some(request) = connection.receive()? {
         match request.command.as_str() {
             "initialize" => {
                 let client =
                     serde_json::from_value::<InitializeRequestArguments>(request.arguments.clone()).unwrap_or_default();
-                first_line = u32::from(client.lines_start_at1 != Some(false));
+                let first = |starts_at_one| u32::from(starts_at_one != Some(false));
+                origin = Origin { line: first(client.lines_start_at1), column: first(client.columns_start_at1) };
                 connection.respond(&request, Ok(capabilities()))?;
             }
             "launch" => match Launched::of(&request.arguments, arguments.trust, &arguments.fork) {
                 Ok(launched) => {
                     connection.respond(&request, Ok(()))?;
                     let run = TracedRun::of(launched.replay(), 0);
-                    Session::new(&launched, &run, first_line).serve(&mut connection)?;
+                    Session::new(&launched, &run, origin).serve(&mut connection)?;
                     break;
                 }
                 Err(error) => connection.respond::<()>(&request, Err(format!("{error:#}")))?,

@@ -11,6 +11,8 @@ mod deadline;
 mod diff;
 mod doctor;
 mod exchange;
+mod explain;
+mod exploration;
 mod fleet;
 mod fork_arguments;
 mod fuzz;
@@ -30,6 +32,7 @@ mod suggest;
 mod trust;
 mod user_file;
 mod write_test;
+mod written_tests;
 
 pub use lsp::wire::{Frame, Frames};
 
@@ -62,6 +65,8 @@ enum Command {
     Diff(diff::Arguments),
     /// Show which changes of the code the tests miss, and write tests that notice them
     Mutate(mutate::Arguments),
+    /// Show what a function does: who can call it, its limits, and what it moves and sets
+    Explain(explain::Arguments),
     /// Suggest annotations that hold
     Suggest(suggest::Arguments),
     /// Record the transactions of a Hardhat project's tests or deployment, to fuzz from them
@@ -105,6 +110,7 @@ fn run_command(command: Command) -> Result<ExitCode> {
         Command::Fuzz(arguments) => fuzz::run(&arguments),
         Command::Diff(arguments) => diff::run(&arguments),
         Command::Mutate(arguments) => mutate::run(&arguments),
+        Command::Explain(arguments) => explain::run(&arguments),
         Command::Suggest(arguments) => suggest::run(&arguments),
         Command::Record(arguments) => record::run(&arguments),
         Command::Corpus(arguments) => corpus::run(&arguments),

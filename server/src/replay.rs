@@ -123,6 +123,10 @@ impl Replayed {
         }
     }
 
+    pub(crate) fn id(&self) -> &str {
+        &self.saved.id
+    }
+
     /// The finding, or `None` if it is fixed. An inconclusive replay is an error.
     pub(crate) fn finding(&self, file: &Path) -> Result<Option<&Finding>> {
         match &self.result {

@@ -2,33 +2,26 @@
 
 use crate::{
     baseline::first_error_on_disk,
-    deadline::Deadline,
+    exploration::explore,
     output::{self, Format},
     roots::given_file,
     run_setup::RunSetup,
     search_arguments::SearchArguments,
 };
 use anyhow::{Result, bail};
-use bellwether_campaign::Campaign;
+
 use bellwether_fork::panics::Activity;
-use bellwether_fuzzer::{Event, Options};
+use bellwether_fuzzer::Options;
 use bellwether_oracle::oracle::{self, UserCheck};
 use bellwether_rules::Suggestions;
-use bellwether_source::{
-    compile::{Build, ContractId},
-    project::Config,
-};
+use bellwether_source::compile::ContractId;
 use bellwether_world::harness::HarnessKind;
 use serde_json::json;
 use std::{
     collections::BTreeMap,
     path::PathBuf,
     process::ExitCode,
-    sync::{
-        Arc,
-        atomic::{AtomicBool, Ordering},
-    },
-    time::Duration,
+    sync::{Arc, atomic::Ordering},
 };
 
 /// The default time for fuzzing, in seconds. Heuristic.
@@ -112,7 +105,10 @@ fn find(arguments: &Arguments, setup: &RunSetup, seed: u64) -> Result<Suggestion
     } else if contracts.is_empty() {
         bail!("the project does not compile: {}; fix that first", first_error_on_disk(project, &build));
     }
-    let campaign = explore(arguments, (&build, &project.config), &contracts, seed, interrupted)?;
+    let options =
+        Options { workers: arguments.search.workers(), seed, executions: arguments.executions, ..Options::default() };
+    let seconds = arguments.seconds.unwrap_or(MAX_SECONDS.min(SECONDS_PER_CONTRACT * contracts.len() as u32));
+    let campaign = explore(setup, (&build, &contracts), options, seconds)?;
     let (survey, mut found) = (campaign.survey(), Suggestions::default());
     let panicked = campaign.panicked();
     for id in contracts {
@@ -134,44 +130,4 @@ fn find(arguments: &Arguments, setup: &RunSetup, seed: u64) -> Result<Suggestion
         build.failed.iter().map(|file| format!("{file} does not compile; run `bellwether fuzz` for the error")),
     );
     Ok(found)
-}
-
-/// A campaign that has fuzzed the contracts, and ended.
-fn explore(
-    arguments: &Arguments,
-    (build, config): (&Arc<Build>, &Config),
-    contracts: &[ContractId],
-    seed: u64,
-    interrupted: &Arc<AtomicBool>,
-) -> Result<Campaign> {
-    let options = Options {
-        workers: arguments.search.workers(),
-        seed,
-        executions: arguments.executions,
-        until_quiet: true,
-        contracts: contracts
-            .iter()
-            .map(|id| build.qualified_name(*id))
-            .map(|(file, name)| format!("{file}:{name}"))
-            .collect(),
-        ..Options::default()
-    };
-    let (campaign, events) = Campaign::start_with_events(options)?;
-    let seconds = arguments.seconds.unwrap_or(MAX_SECONDS.min(SECONDS_PER_CONTRACT * contracts.len() as u32));
-    let mut deadline =
-        Deadline::new(arguments.executions.is_none().then_some(Duration::from_secs(seconds.into())), interrupted);
-    campaign.set_paused(true);
-    campaign.rebase_until(build, config, 1, deadline.stop());
-    campaign.set_paused(false);
-    deadline.start_if(true);
-    while !deadline.has_passed() && !deadline.is_final() {
-        match events.recv_timeout(Deadline::TICK) {
-            Ok(Event::Quiet { .. }) => break,
-            Ok(Event::Panicked { contract, report, .. }) => output::panic(&contract, &report),
-            _ => {}
-        }
-    }
-    campaign.end();
-    campaign.wind_up(Deadline::WIND_UP);
-    Ok(campaign)
 }

@@ -1,4 +1,4 @@
-//! `bellwether test`: writes the regression test of a saved finding.
+//! `bellwether test`: writes the regression test of a saved finding, and finishes it once the finding is fixed.
 
 use crate::{
     fork_arguments::ForkArguments,
@@ -6,6 +6,7 @@ use crate::{
     replay::{Replayed, located, read},
     reported_findings::is_id,
     user_file,
+    written_tests::WrittenTest,
 };
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether_finding::Finding;
@@ -15,7 +16,9 @@ use bellwether_source::{
     compile::{Compiler, cache_folder},
     project::Project,
 };
-use bellwether_testgen::{FileChange, RegressionError, TestFiles, Verified, host_path, regression_path};
+use bellwether_testgen::{
+    FileChange, Finished, RegressionError, Subject, TestFiles, Verified, finish, host_path, regression_path,
+};
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
@@ -37,7 +40,7 @@ pub(crate) struct Arguments {
     /// The file that the test goes to; for a folder of findings, the folder that the tests go to [default: the project's test folder]
     #[arg(long, value_name = "FILE|DIR")]
     out: Option<PathBuf>,
-    /// Add the test to your own test contract, if that sets up the finding's world
+    /// Add the test to your own test contract, or finish it there after the fix
     #[arg(long, conflicts_with = "out")]
     in_place: bool,
     /// Also write a fuzz test that varies an amount, if the bug shows for many amounts
@@ -68,10 +71,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     if !named.is_dir() {
         let (file, project) = located(named, arguments.project.as_deref(), arguments.trust)?;
         let replayed = Replayed::of(&file, project.as_deref(), arguments.trust, &arguments.fork)?;
-        let Some(finding) = replayed.finding(named)? else {
-            bail!("{}: the finding no longer fails, so there is nothing to write a test for", named.display());
-        };
-        writer.write(finding, &replayed.project, arguments.out.as_deref())?;
+        match replayed.finding(named)? {
+            Some(finding) => writer.write(finding, &replayed.project, arguments.out.as_deref())?,
+            None if writer.finish(&replayed)? => {}
+            None => bail!("{}: the finding no longer fails, so there is nothing to write a test for", named.display()),
+        }
         return Ok(ExitCode::SUCCESS);
     }
     let files = findings_in(named).with_context(|| format!("{} cannot be read", named.display()))?;
@@ -86,7 +90,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         let written =
             Replayed::of(&file, arguments.project.as_deref(), arguments.trust, &arguments.fork).and_then(|replayed| {
                 let Some(finding) = replayed.finding(&file)? else {
-                    output::line(&format!("{}: the finding no longer fails, so no test is written", file.display()));
+                    if !writer.finish(&replayed)? {
+                        output::line(&format!(
+                            "{}: the finding no longer fails, so no test is written",
+                            file.display()
+                        ));
+                    }
                     return Ok(());
                 };
                 let name = regression_path(finding, &replayed.project);
@@ -148,7 +157,41 @@ impl TestWriter {
         written.with_context(|| format!("finding {} of {}", finding.id, finding.contract))?
     }
 
+    /// Pins what the fixed code does in the test of a finding. Returns whether the finding has a test.
+    fn finish(&self, replayed: &Replayed) -> Result<bool> {
+        let project = &replayed.project;
+        let mut tests = WrittenTest::all(project).into_iter().filter(|test| test.finding == replayed.id());
+        let found = tests
+            .find_map(|test| Some((user_file::read(&test.path).ok()??, test)).filter(|(text, test)| test.is_in(text)));
+        let Some((text, test)) = found else { return Ok(false) };
+        let (name, file) = (&test.name, project.relative(&test.path));
+        if !test.is_unedited_in(&text) {
+            (self.say)(&format!(
+                "the finding no longer fails; {name} in {file} has changed since it was written, so it is left as it is"
+            ));
+            return Ok(true);
+        }
+        let mut compiler = Compiler::new(&cache_folder(project), &project.root, self.trusted);
+        let finished = Activity::WritingTest
+            .run(&test.contract, || finish(&replayed.harness, (&test.path, &text), name, project, &mut compiler))?;
+        match finished.map_err(|why| anyhow!("{name} in {file} cannot be finished: {why}"))? {
+            Finished::AsItIs => (self.say)(&format!("the finding no longer fails, and {name} passes as it is")),
+            Finished::Pinned { error, .. } if !self.in_place && !file.ends_with(".bellwether.t.sol") => {
+                (self.say)(&format!(
+                    "the fixed code reverts with {error}; with --in-place, {name} in {file} expects that"
+                ));
+            }
+            Finished::Pinned { text, error } => {
+                user_file::write(&test.path, &text).with_context(|| format!("{file} cannot be written"))?;
+                (self.say)(&format!("{name} in {file} now expects {error}, and passes"));
+            }
+        }
+        Ok(true)
+    }
+
     fn draft_and_save(&self, finding: &Finding, project: &Project, out: Option<&Path>) -> Result<()> {
+        let subject = Subject::nearest(finding, project);
+        let finding = &subject.finding;
         let host = host_path(finding, project);
         let path = match out {
             Some(path) => std::path::absolute(path)?,
@@ -156,6 +199,12 @@ impl TestWriter {
         };
         if out.is_none() && !project.may_write_test(&path) {
             return Err(RegressionError::Outside { path }.into());
+        }
+        let text = user_file::read(&path).ok().flatten().filter(|_| !self.adds_fuzz_test).unwrap_or_default();
+        let is_written = |test: &WrittenTest| test.finding == finding.id && test.path == path && test.is_in(&text);
+        if let Some(earlier) = WrittenTest::all(project).into_iter().find(is_written) {
+            (self.say)(&format!("{} is already in {}", earlier.name, path.display()));
+            return Ok(());
         }
         let files = TestFiles::read(&path, project, |path| {
             user_file::read(path).map_err(|why| {
@@ -166,11 +215,17 @@ impl TestWriter {
             })
         })?;
         let with_fuzz_test = files.clone().with_fuzz_test();
-        let fuzz_drafts = with_fuzz_test.drafts(finding, project).ok();
+        let fuzz_drafts = with_fuzz_test.drafts(&subject, project).ok();
         let has_fuzz_test = fuzz_drafts.is_some();
         let (drafts, files) = match fuzz_drafts.filter(|_| self.adds_fuzz_test) {
             Some(drafts) => (drafts, with_fuzz_test),
-            None => (files.drafts(finding, project)?, files),
+            None => match files.drafts(&subject, project) {
+                Err(error @ RegressionError::AlreadyFails { .. }) => {
+                    (self.say)(&error.to_string());
+                    return Ok(());
+                }
+                drafts => (drafts?, files),
+            },
         };
         if self.adds_fuzz_test && !has_fuzz_test {
             (self.say)(&format!("finding {} gets no fuzz test: {NO_FUZZ_TEST}", finding.id));
@@ -180,7 +235,7 @@ impl TestWriter {
             return Ok(());
         }
         let mut compiler = Compiler::new(&cache_folder(project), &project.root, self.trusted);
-        let verified = files.verified(drafts, finding, project, &mut compiler);
+        let verified = files.verified(drafts, &subject, project, &mut compiler);
         let (test, verified) = verified.with_context(|| format!("finding {}", finding.id))?;
         // The support file comes first: without it the test would break the project's build.
         for FileChange { path, after, .. } in test.changes.iter().rev() {
@@ -190,6 +245,8 @@ impl TestWriter {
             user_file::write(path, after).with_context(|| format!("{} cannot be written", path.display()))?;
         }
         (self.say)(&format!("{} written to {}", test.name, path.display()));
+        WrittenTest::new(finding, path.clone(), &test.name, &test.changes[0].after).store(project);
+        subject.note(test.is_edit).iter().for_each(|note| (self.say)(note));
         match (has_fuzz_test, self.adds_fuzz_test) {
             (true, true) => (self.say)("a fuzz test beside it varies the amount"),
             (true, false) => {
@@ -199,6 +256,12 @@ impl TestWriter {
         }
         if let Some(host) = host.filter(|host| *host != path && out.is_none()) {
             (self.say)(&format!("with --in-place, the test is one function in {}", project.relative(&host)));
+        }
+        if verified == Verified::RedAtTheseAddresses {
+            (self.say)(&format!(
+                "{} holds an address, so it may fail for another reason if the setup deploys one more contract",
+                test.name
+            ));
         }
         if let Verified::NotRun(why) = verified {
             (self.say)(&format!("{} was not run: {why}; run `forge test` to see it fail", test.name));

@@ -7,7 +7,7 @@ use crate::support::{
     running::until_quiet,
     sandbox::Sandbox,
 };
-use bellwether_campaign::Campaign;
+use bellwether_campaign::{Campaign, Pool};
 use bellwether_finding::Finding;
 use bellwether_fuzzer::{Event, Options};
 use bellwether_search::corpus::store::CorpusStore;
@@ -116,7 +116,7 @@ fn after_a_restart_a_finding_is_back_without_fuzzing() {
         assert_eq!(again.campaign.progress()[0].executions, 0);
         assert_eq!(back.len(), 1);
         let (back, told) = (&back[0], again.events.try_iter().collect::<Vec<_>>());
-        assert!(matches!(&told[..], [Event::Found { generation: 1, finding }] if finding.id == found.id), "{told:?}");
+        std::assert_matches!(&told[..], [Event::Found { generation: 1, finding }] if finding.id == found.id);
         assert_eq!((back.lines.line, &back.message), (line, &found.message));
         assert_eq!((back.discovery.seed, back.discovery.executions), (3, found.discovery.executions));
         assert_eq!(back.discovery.elapsed, None);
@@ -266,7 +266,7 @@ fn a_renamed_contract_keeps_its_corpus() {
     again.end();
     let folders: Vec<_> =
         fs::read_dir(folder.path().join("1")).unwrap().map(|entry| entry.unwrap().file_name()).collect();
-    assert!(matches!(&folders[..], [one] if one.to_str().unwrap().starts_with("Levels-")), "{folders:?}");
+    std::assert_matches!(&folders[..], [one] if one.to_str().unwrap().starts_with("Levels-"));
 }
 
 #[test]
@@ -360,7 +360,7 @@ fn damaged_files_cause_only_one_warning() {
     process.end();
     // Damage to the number of a format has a warning of its own.
     let said: Vec<_> = said.try_iter().filter(|words| !words.contains(": has format ")).collect();
-    assert!(matches!(&said[..], [words] if words.contains("damaged or not written by Bellwether")), "{said:?}");
+    std::assert_matches!(&said[..], [words] if words.contains("damaged or not written by Bellwether"));
 }
 
 #[test]
@@ -383,4 +383,33 @@ fn two_processes_share_a_folder() {
     assert_eq!(last.campaign.findings().len(), 1);
     last.end();
     assert_eq!(files(folder.path(), "findings").len(), 1);
+}
+
+#[test]
+fn a_process_over_its_memory_limit_loses_no_finding_and_no_stored_entry() {
+    let hoard = "contract Hoard {
+        mapping(uint => uint) slots; uint filled;
+        function fill(uint8 many) external { for (uint i; i < 100 + uint(many); i++) slots[filled++] = i + 1; }
+        function check(uint8 x) external view { assert(filled < 1000 || x != 42); }
+    }";
+    let (mut sandbox, folder, pool) = (Sandbox::single(hoard), TempDir::new().unwrap(), Pool::new(false));
+    let (store, (send, events)) = (archive(folder.path()), Events::channel());
+    let options =
+        Options { workers: 1, seed: 1, executions: Some(3_000), archive: store.clone(), ..Options::default() };
+    let campaign = Campaign::start_in(&pool, options, Arc::new(move |event| drop(send.send(event)))).unwrap();
+    campaign.rebase(&sandbox.build(), &Config { memory: Some(8), ..config() }, 1);
+    let process = Process { campaign, events };
+    process.spend();
+    let stored = || {
+        store.as_ref().unwrap().flush();
+        [files(folder.path(), "corpus"), files(folder.path(), "findings")]
+    };
+    let memory = || process.campaign.progress()[0].memory;
+    let before = stored();
+    assert!(memory() > 1 << 20 && before.iter().all(|files| !files.is_empty()), "{}", memory());
+
+    pool.fit_into_process(1 << 30);
+    assert!(memory() < 1 << 20, "{}", memory());
+    assert_eq!((stored(), process.campaign.findings().len()), (before, 1));
+    process.end();
 }

@@ -239,11 +239,11 @@ fn a_linked_library_is_replaced() {
 fn uncompared_code_is_listed() {
     let report = diff(&[("quote(uint8", "quote(uint16")]);
     assert_eq!(kinds(&report), [""; 0]);
-    assert_eq!(report.not_compared, ["Bank.quote(uint16) is not in the baseline", "Bank.quote(uint8) was removed"]);
+    assert_eq!(report.not_compared, ["Bank.quote(uint16) is not in the base", "Bank.quote(uint8) was removed"]);
 
     let (_, report) =
         diff_in("", "contract A { uint public n; constructor(uint8 a) { n = a; } }", &[("uint8", "uint16")]);
-    assert_eq!(report.edits[0].summary, "not compared: the constructor of A has other parameters in the baseline");
+    assert_eq!(report.edits[0].summary, "not compared: the constructor of A has other parameters in the base");
 
     let report = diff(&[("cap = to;", "cap = to; if (keccak256(abi.encode(to)) == 0) {\nfee = 1; }")]);
     assert!(report.edits[0].summary.ends_with(": changed line 14 not reached"), "{}", report.edits[0].summary);
@@ -266,8 +266,8 @@ fn a_pinned_test_is_run_before_it_is_written() {
     };
     assert_eq!(verify(Version::Before, Version::Before), Ok(Verified::Red));
     assert_eq!(verify(Version::After, Version::After), Ok(Verified::Green));
-    assert!(matches!(verify(Version::After, Version::Before), Err(VerifyError::NotPinned(_))));
-    assert!(matches!(verify(Version::Before, Version::After), Err(VerifyError::NotPinned(_))));
+    std::assert_matches!(verify(Version::After, Version::Before), Err(VerifyError::NotPinned(_)));
+    std::assert_matches!(verify(Version::Before, Version::After), Err(VerifyError::NotPinned(_)));
 }
 
 #[test]

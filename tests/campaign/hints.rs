@@ -21,7 +21,7 @@ fn hints(source: &str) -> Vec<String> {
 fn the_one_function_that_breaks_a_sum_gets_a_hint() {
     let found = hints(&BANK.replace("held; booked -= n;", "held;"));
     let start = "`sum(positions.held) == booked` is kept by `put`, `take`, and only `quit` breaks it: put";
-    assert!(matches!(&found[..], [only] if only.starts_with(start)), "{found:?}");
+    std::assert_matches!(&found[..], [only] if only.starts_with(start));
 }
 
 #[test]
@@ -29,7 +29,7 @@ fn the_one_function_that_breaks_solvency_gets_a_hint() {
     let found =
         hints(&BANK.replace("payable(msg.sender).transfer(n); }\n}", "payable(msg.sender).transfer(n + n / 2); }\n}"));
     let is_it = |it: &str| it.starts_with("`address(this).balance >= ") && it.contains("only `quit`");
-    assert!(matches!(&found[..], [only] if is_it(only)), "{found:?}");
+    std::assert_matches!(&found[..], [only] if is_it(only));
 }
 
 #[test]

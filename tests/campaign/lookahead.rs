@@ -221,6 +221,7 @@ impl Marked {
             value: U256::ZERO,
             moment: state.moment(),
             gas_limit: None,
+            is_batched: false,
             scripted: None,
         };
         let outcome = self.executor.execute(state, &call);

@@ -20,6 +20,7 @@ mod inputs;
 mod kept_states;
 mod lookahead;
 mod pool;
+mod real_conditions;
 mod rebase;
 mod rules;
 mod scheduling;

@@ -97,14 +97,18 @@ fn the_focused_project_has_priority() {
 }
 
 #[test]
-fn a_search_without_discoveries_goes_quiet_and_returns_with_a_build() {
+fn a_search_without_discoveries_rests_until_a_burst_or_a_build() {
     let member = Member::of_one_worker(&Pool::new(false), SLOTS);
-    member.campaign.taper_after(Some(Duration::from_millis(120)));
+    member.campaign.rest_after(Some(Duration::from_millis(20)));
     member.campaign.set_paused(false);
     while !matches!(member.events.recv(), Event::Quiet { generation: 1 }) {}
     let before = member.executions();
     std::thread::sleep(Duration::from_millis(50));
     assert!(before > 0 && member.executions() == before);
+    member.campaign.trickle();
+    while !matches!(member.events.recv(), Event::Quiet { generation: 1 }) {}
+    assert!(member.executions() > before);
+    let before = member.executions();
     member.campaign.rebase(&member.build, &Config::default(), 2);
     while !matches!(member.events.recv(), Event::Quiet { generation: 2 }) {}
     assert!(member.executions() > before);
@@ -154,7 +158,7 @@ fn a_panicking_or_stopped_campaign_does_not_affect_others() {
     while !matches!(told.last(), Some(Event::Quiet { .. })) {
         told.push(member.events.recv());
     }
-    assert!(matches!(&told[..], [Event::Found { .. }, Event::Shrunk { .. }, Event::Quiet { .. }]), "{told:?}");
+    std::assert_matches!(&told[..], [Event::Found { .. }, Event::Shrunk { .. }, Event::Quiet { .. }]);
     fallen.stop();
     assert_eq!(pool.workers(), 1);
     member.campaign.stop();

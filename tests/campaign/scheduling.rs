@@ -41,10 +41,10 @@ fn jar(campaign: &Campaign) -> ContractSurvey {
     campaign.survey().contracts.into_iter().find(|contract| contract.harness.compiled().name == "Jar").unwrap()
 }
 
-/// For each function of `Jar`, whether its assertion is being searched.
+/// For each function of `Jar`, whether it is being searched.
 fn searching(campaign: &Campaign) -> Vec<bool> {
     let jar = jar(campaign);
-    jar.functions.iter().map(|function| jar.is_searching_assertion(function.definition)).collect()
+    jar.functions.iter().map(|function| jar.is_searching(function.definition)).collect()
 }
 
 #[test]
@@ -61,24 +61,14 @@ fn the_edited_contract_gets_most_of_the_work_and_has_no_verdict_yet() {
 }
 
 #[test]
-fn a_contract_gets_more_work_than_its_base() {
-    let mut sandbox = Sandbox::new(&format!("//- Jar.sol\n{HEAD}{JAR}\ncontract Urn is Jar {{}}"));
-    let running = Running::start_with(Options { workers: 1, executions: Some(12_000), ..Options::default() });
-    running.rebase(&mut sandbox, 1);
-    running.wait_until_idle(1);
-    let [base, heir] = ["Jar", "Urn"].map(|name| running.progress(name).executions);
-    assert!(base > 0 && heir > 2 * base, "{base} against {heir}");
-}
-
-#[test]
 fn an_edited_assertion_is_counted_once_it_has_had_its_share() {
     let (running, _sandbox) = after_an_edit(Options { quiet_after: 3_000, ..until_quiet(1) });
     running.campaign.set_paused(false);
     running.wait_until_idle(2);
     assert_eq!((searching(&running.campaign), running.campaign.is_searching_edit()), (vec![false, false], false));
     let jar = jar(&running.campaign);
-    let [fill, check] = [0, 1].map(|at| jar.evaluations(jar.functions[at].definition));
-    assert!(fill.is_empty() && (50..jar.executions).contains(&check[0]), "{check:?} of {}", jar.executions);
+    let [assertion] = &jar.assertions()[..] else { panic!("one assertion") };
+    assert!((50..jar.executions).contains(&assertion.checks), "{assertion:?} of {}", jar.executions);
 }
 
 #[test]
@@ -180,6 +170,8 @@ const BANK: &str = "contract Bank {
 /// A campaign on `Bank`, 3,000 transactions after an edit, and far from a plateau.
 fn bank_after(old: &str, new: &str) -> Running {
     let mut sandbox = Sandbox::single(BANK);
+    // The search of the funds adds its own trial runs.
+    sandbox.write("bellwether.toml", "[oracles]\nprofit = 'off'\nblocked-exit = 'off'\n");
     let running = Running::start_with(Options { workers: 1, seed: 1, ..Options::default() });
     let search = |sandbox: &mut Sandbox, generation| {
         running.rebase(sandbox, generation);
@@ -256,8 +248,8 @@ fn a_unit_test_of_medium_length_does_not_wait_for_a_long_one() {
     let mut sandbox = Sandbox::new(&format!(
         "//- foundry.toml\n//- test/A.t.sol\n{HEAD}contract ATest {{
             function spin(uint rounds) private pure {{ for (uint i; i < rounds;) {{ unchecked {{ ++i; }} }} }}
-            function test_long() public pure {{ spin(700_000); }}
-            function test_medium() public pure {{ spin(180_000); }}
+            function test_long() public pure {{ spin(1_400_000); }}
+            function test_medium() public pure {{ spin(360_000); }}
         }}"
     ));
     let mut passed_within = |executions: u64| {

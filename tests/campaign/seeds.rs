@@ -118,8 +118,8 @@ fn a_state_that_needs_cheatcodes_is_a_starting_point() {
 }
 
 #[test]
-fn a_failure_that_needs_a_call_as_a_contract_is_not_reported() {
-    assert_eq!(sequences("", "open(token);"), [[""; 0]; 0]);
+fn a_call_that_a_test_makes_for_a_contract_is_a_starting_point() {
+    assert_eq!(sequences("", "open(token);"), [["open", "close"]]);
 }
 
 #[test]
@@ -212,7 +212,7 @@ fn an_assertion_that_failed_after_an_impossible_step_is_still_sought() {
         function climb(uint code) external { require(isOpen && code == 4242 * (level + 1)); level++; }
         function check() external view { assert(level < 30); }";
     let mut sandbox = tested(members, "vm.prank(address(a)); a.jump();");
-    let finding = first_finding(&sandbox.build(), &sandbox.project().config, "A", |_| true).unwrap();
+    let finding = first_finding(&sandbox.build(), &sandbox.project().config, "A", |it| it.level.is_serious()).unwrap();
     assert_eq!(finding.sequence.transactions.len(), 31);
 }
 

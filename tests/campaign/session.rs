@@ -116,7 +116,7 @@ fn paused_shrinking_resumes_on_the_next_build() {
     let mut sandbox = Sandbox::single(COUNTER);
     let (campaign, events) = pausing();
     campaign.rebase(&sandbox.build(), &Config::default(), 1);
-    assert!(matches!(events.recv(), Event::Found { generation: 1, .. }));
+    std::assert_matches!(events.recv(), Event::Found { generation: 1, .. });
     campaign.pause_and_wait();
     assert!(!campaign.findings()[0].shrunk);
     // The same code, two lines further down; nothing is fuzzed or shrunk yet.
@@ -432,7 +432,7 @@ fn changing_levels_loses_no_finding() {
     running.campaign.rebase(&build, &of_level(Level::Warning), 3);
     assert_eq!(levels(), [Level::Warning]);
     let told = running.take_events();
-    assert!(matches!(&told[0], Event::Found { generation: 3, finding } if finding.id == found.id), "{told:?}");
+    std::assert_matches!(&told[0], Event::Found { generation: 3, finding } if finding.id == found.id);
     assert!(!told.iter().any(|event| matches!(event, Event::Fixed { .. })));
     running.campaign.stop();
 }

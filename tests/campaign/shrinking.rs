@@ -39,7 +39,7 @@ fn sequences_are_short_and_simple() {
         // The first named account that fails.
         (
             "contract A { function f(address who) external view { assert(who != msg.sender); } }",
-            "3: assertion can fail: f(owner)",
+            "3: assertion can fail: f(alice)",
         ),
         // Arrays and bytes as short as they can be.
         (
@@ -73,7 +73,7 @@ fn sequences_are_short_and_simple() {
         // A plain transfer is `receive`, not a fallback without data.
         (
             "contract A { receive() external payable { assert(msg.value < 7); } fallback() external payable {} }",
-            "3: assertion can fail: receive{value: 7 wei}()",
+            "3: assertion can fail: receive{value: 1 ether}()",
         ),
     ] {
         assert_eq!(messages(contract), [expected], "{contract}");

@@ -86,7 +86,7 @@ fn an_assertion_on_a_line_is_reached_when_it_fails() {
     assert_eq!(lines(&targets()), [19, -19]);
     let techniques = Techniques { just_missed: false, dictionary: false, ..Techniques::default() };
     let soon = session(&harness, targets(), techniques, 200).targets.states();
-    assert!(matches!(soon[..], [TargetState::Reached { .. }, TargetState::Open]), "{soon:?}");
+    std::assert_matches!(soon[..], [TargetState::Reached { .. }, TargetState::Open]);
     let ended = session(&harness, targets(), Techniques::default(), 20_000).targets.states();
     assert!(ended.iter().all(|state| matches!(state, TargetState::Reached { .. })), "{ended:?}");
 }
@@ -140,7 +140,7 @@ fn created_contracts_have_targets_too() {
     assert_eq!(lines(&of(5..=5)), [5]);
     assert!(of(8..=8).is_empty(), "nobody creates a C");
     let ended = session(&harness, of(5..=5), Techniques::default(), 20_000);
-    assert!(matches!(ended.targets.states()[..], [TargetState::Reached { .. }]));
+    std::assert_matches!(ended.targets.states()[..], [TargetState::Reached { .. }]);
 }
 
 /// Three nested checks of different arguments, among irrelevant branches.

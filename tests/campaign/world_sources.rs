@@ -78,7 +78,7 @@ fn a_script_that_needs_a_number_from_the_environment_is_named() {
     let running = Running::until_idle(1, &mut sandbox);
     let remarks = Vec::from_iter(running.campaign.remarks().into_iter().map(|it| it.message));
     let is_named = |it: &str| it.contains("`Deploy` is not used as a world: run() fails") && it.contains("UNSET_FEE");
-    assert!(matches!(&remarks[..], [only] if is_named(only)), "{remarks:?}");
+    std::assert_matches!(&remarks[..], [only] if is_named(only));
     assert_eq!(running.findings(), []);
 }
 

@@ -321,7 +321,7 @@ fn told(before: &Layout, after: &Layout) -> Vec<String> {
 /// The complaints of upgrades-core about each pair.
 fn judged(pairs: &[(String, String)]) -> Vec<Vec<String>> {
     let script = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/layouts/judge.js");
-    let packages = npm::packages(&[JUDGE, &format!("solc@{SOLC}")], &std::env::var_os("PATH").unwrap());
+    let packages = npm::packages(&[JUDGE, &format!("solc@{SOLC}")]);
     let mut node = Command::new("node")
         .arg(script)
         .arg(packages.parent().unwrap())

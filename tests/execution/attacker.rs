@@ -42,6 +42,7 @@ fn paid(gas: u16, times: usize) -> (U256, U256) {
         value: U256::ZERO,
         moment: START,
         gas_limit: None,
+        is_batched: false,
         scripted: Some(Box::new(scripted)),
     };
     assert_eq!(executor.execute(&state, &call).status, Status::Success);

@@ -171,7 +171,7 @@ fn unbounded_recursion_terminates() {
     expect![[r#"
         information[reentrancy] 6: call can be re-entered while state is not up to date: shout(alice) (alice reenters with the same call)
         information[reentrancy] 14: call can be re-entered while state is not up to date: light(alice) (alice reenters with the same call)
-        warning[self-destruct] 15: contract can be destroyed by anyone: light(owner)
+        warning[self-destruct] 15: contract can be destroyed by anyone: light(bob)
     "#]]
     .assert_eq(&told(&ended));
     for progress in &ended.progress {

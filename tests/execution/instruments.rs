@@ -180,6 +180,7 @@ fn the_call_tree_has_storage_accesses_and_logs() {
         value: U256::from(value),
         moment: genesis.moment(),
         gas_limit: None,
+        is_batched: false,
         scripted: None,
     };
     let code = harness.world.creation(InstanceId::MAIN).clone();

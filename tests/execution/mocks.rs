@@ -39,10 +39,10 @@ fn deployment(source: &str) -> String {
     planned(&Plans::default(), source).members()[0].to_string()
 }
 
-/// Checks that the source's `assert` fails within a few hundred transactions.
+/// Checks that the source's `assert` fails within a thousand transactions.
 fn reaches_assert(source: &str) {
     let build = Sandbox::single(&format!("{IERC20} {source}")).build();
-    let ended = fuzz_contracts(&build, &Config::default(), 1, 400, &["C"]);
+    let ended = fuzz_contracts(&build, &Config::default(), 1, 1_000, &["C"]);
     assert!(ended.findings.iter().any(|it| it.violation.oracle == "assertion"), "{source}: {:?}", ended.errors);
 }
 

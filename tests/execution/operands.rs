@@ -298,6 +298,7 @@ impl Ready {
             value: U256::ZERO,
             moment: self.state.moment(),
             gas_limit: None,
+            is_batched: false,
             scripted: None,
         };
         self.executor.execute(&self.state, &call).status

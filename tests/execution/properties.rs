@@ -8,7 +8,7 @@ use crate::support::{
 };
 use bellwether_finding::Finding;
 use bellwether_source::project::Project;
-use bellwether_testgen::{TestChange, regression_path, regression_test};
+use bellwether_testgen::{RegressionError, TestChange, regression_path, regression_test};
 use bellwether_world::harness::HarnessKind;
 use expect_test::{Expect, expect};
 use std::{
@@ -143,7 +143,10 @@ fn a_propertys_regression_test_fails_until_the_fix() {
     for finding in found {
         let path = regression_path(finding, project);
         let existing = files.get(&path).cloned();
-        let test = regression_test(finding, project, existing.as_deref()).unwrap();
+        let test = match regression_test(finding, project, existing.as_deref()) {
+            Err(RegressionError::AlreadyFails { .. }) => continue,
+            test => test.unwrap(),
+        };
         assert_ne!(test.change, TestChange::Present, "{}", finding.message);
         let text = test.change.apply(&existing.unwrap_or_default());
         let (head, _) = text.split_once(&format!(" {}(", test.name)).unwrap();
@@ -201,8 +204,8 @@ fn a_propertys_regression_test_inherits_the_test_contract() {
         contract VaultInvariantsRegressionTest is VaultInvariants {
             /// Bellwether finding 18174ae978f3c2b0: invariant can be broken, test/Handler.t.sol:97.
             function test_invariant_sharesAddUp_holds() public {
-                handler.deposit(1, 0);
-                handler.transferShares(1, 1, 1);
+                handler.deposit(100, 200);
+                handler.transferShares(1e6, 1e18, 1);
 
                 invariant_sharesAddUp();
             }
@@ -267,7 +270,7 @@ fn internal_expect_revert_needs_its_setting_and_ffi_is_no_finding() {
     check(
         &mut with(""),
         expect![[r#"
-            error[property] test/A.t.sol:9: test fails: test_itself()
+            information[property] test/A.t.sol:9: test fails: test_itself()
         "#]],
     );
     check(&mut with("allow_internal_expect_revert = true"), expect![[""]]);

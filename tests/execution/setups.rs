@@ -300,27 +300,11 @@ fn the_regression_test_repeats_the_setup_of_the_test_contract() {
         // SPDX-License-Identifier: UNLICENSED
         pragma solidity ^0.8.20;
 
-        import {Cheater, Token, Vault, Vm} from "./Vault.t.sol";
+        import {VaultTest} from "./Vault.t.sol";
 
-        // It repeats the setup of VaultTest, whose tests would run here too if it were a base.
-        contract VaultInVaultTestRegressionTest {
+        // It inherits VaultTest for its setUp(), so those tests run here too.
+        contract VaultInVaultTestRegressionTest is VaultTest {
             Cheatcodes private constant cheatcodes = Cheatcodes(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
-
-            Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
-            address alice = address(uint160(0xA11CE0000));
-            Token token;
-            Vault vault;
-            Cheater cheater;
-
-            function setUp() public {
-                token = new Token();
-                vault = new Vault(token);
-                cheater = new Cheater(vault);
-                vault.configure(777);
-                token.mint(alice, 10_000);
-                vm.prank(alice);
-                vault.deposit(1_200);
-            }
 
             /// Bellwether finding ba09e3d3a5caef8a: assertion can fail, src/Vault.sol:42.
             function test_deposit_doesNotPanic() public {
@@ -329,12 +313,7 @@ fn the_regression_test_repeats_the_setup_of_the_test_contract() {
                 token.mint(owner, 777);
 
                 cheatcodes.prank(owner);
-                try vault.deposit(777) {}
-                catch Panic(uint256 code) {
-                    require(code != 0x01, "assertion can fail");
-                } catch {
-                    // Reverting is a valid fix.
-                }
+                vault.deposit(777);
             }
         }
 
@@ -369,11 +348,8 @@ fn regression_tests_fail_under_forge_until_the_fix() {
     let red = run();
     assert_eq!(red.failed.into_iter().map(|(name, _)| name).collect::<Vec<_>>(), names, "{}", red.output);
     let mended = VAULT
-        .replace(
-            "        assert(keccak256(abi.encode(fee)) != FEE || total < 1_500);\n",
-            "        require(keccak256(abi.encode(fee)) != FEE || total < 1_500);\n",
-        )
-        .replace("require(shares[msg.sender] == 0", "require(msg.sender == owner");
+        .replace("        assert(keccak256(abi.encode(fee)) != FEE || total < 1_500);\n", "")
+        .replace("to.transfer(", "payable(address(0xdead)).transfer(");
     sandbox.write("src/Vault.sol", &mended);
     let green = run();
     assert_eq!(green.failed, [], "{}", green.output);

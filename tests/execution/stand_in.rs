@@ -45,7 +45,15 @@ fn the_stub_returns_the_last_data_set_or_zeros() {
         let target = CallTarget::Account(to, Bytes::from(data));
         let outcome = executor.execute(
             state,
-            &Call { sender: World::owner(), target, value: U256::ZERO, moment: START, gas_limit: None, scripted: None },
+            &Call {
+                sender: World::owner(),
+                target,
+                value: U256::ZERO,
+                moment: START,
+                gas_limit: None,
+                is_batched: false,
+                scripted: None,
+            },
         );
         assert_eq!(outcome.status, Status::Success);
         (outcome.output, executor.commit())

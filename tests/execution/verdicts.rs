@@ -267,6 +267,23 @@ fn isolation_follows_the_forge_version() {
 }
 
 #[test]
+fn every_test_that_isolation_breaks_gets_a_remark() {
+    let source = "pragma solidity ^0.8.24;
+        interface Vm { function getNonce(address) external view returns (uint64); }
+        contract Gate { uint256 n = 1;
+            function pass() external returns (bool was) { assembly { was := tload(0) tstore(0, 1) } }
+            function read() external returns (uint256) { return n; } }
+        contract A { Gate gate = new Gate(); Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+            function test_transient() external { gate.pass(); require(gate.pass()); } //= passed
+            function test_gas() external { gate.read(); uint256 g = gasleft(); gate.read(); require(g - gasleft() < 2000); } //= passed
+            function test_stipend() external { gate.read(); gate.read{gas: 1500}(); } //= passed
+            function test_nonce() external { uint64 n = vm.getNonce(address(this)); gate.read(); require(vm.getNonce(address(this)) == n); } //= passed
+            function test_plain() external { gate.read(); gate.read(); } } //= passed";
+    let report = check_with("evm_version = 'cancun'\n", source, "", 100).to_string();
+    assert_eq!(report.matches("passes without isolation").count(), 4, "{report}");
+}
+
+#[test]
 fn without_a_pinned_forge_a_setup_that_needs_isolation_gets_it() {
     let source = TURNSTILE.replace("APART", "passed").replace("TOGETHER", "failed");
     let set_up = "new Gate(); function setUp() external { gate.pass(); require(!gate.pass()); }";
@@ -336,4 +353,13 @@ fn bases_of_tests_and_harnesses_get_no_session() {
         Vec::from_iter(report["contracts"].as_array().unwrap().iter().map(|it| it["name"].as_str().unwrap()));
     names.sort_unstable();
     assert_eq!(names, ["CryticTester", "Token"]);
+}
+
+#[test]
+fn a_configuration_is_recognised_by_its_keys() {
+    let source =
+        "pragma solidity ^0.8.20;\ncontract Tally { function half(uint x) public pure { assert(x < 9); } } //= failed";
+    assert_eq!(errors(&check(source, "//- fuzz.yaml\ntestMode: assertion\ntestLimit: 9\n", 200)), [2]);
+    let sandbox = Sandbox::new("//- ci.yaml\nname: ci\ntimeout: 3\nformat: text\n");
+    assert!(!bellwether_source::project::Project::is_harness_config(&sandbox.root().join("ci.yaml")));
 }

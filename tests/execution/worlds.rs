@@ -431,7 +431,7 @@ fn a_callback_implementer_is_deployed_and_approved() {
     assert_eq!(world(source), ["C = C(token)", "token = Token()", "payer = Payer()"]);
     assert!(calls(source).contains(&"bob: token.approve(payer, 2^256 − 1)".to_owned()));
     let messages = found(source, 20_000);
-    assert!(matches!(&messages[..], [only] if only.contains("payer.buy(c, 1)")), "{messages:?}");
+    std::assert_matches!(&messages[..], [only] if only.contains("payer.buy(c, 1)"));
     // A stub makes no calls, and the main contract is not its own caller.
     let alone = "interface I { function f() external; } contract C { function g() external { I(msg.sender).f(); } function f() external {} }";
     assert_eq!(world(alone), ["C = C()"]);

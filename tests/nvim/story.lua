@@ -103,7 +103,7 @@ assert(finding.message:find('^assertion can fail: deposit') and finding.message:
 step('lenses')
 await('a lens with the finding on the screen', function()
   vim.cmd.redraw({ bang = true })
-  return vim.inspect(vim.api.nvim_buf_get_extmarks(vault, -1, 0, -1, { details = true })):find('✗ failing', 1, true)
+  return vim.inspect(vim.api.nvim_buf_get_extmarks(vault, -1, 0, -1, { details = true })):find('✗ 1 finding', 1, true)
 end)
 
 step('paused and resumed')
@@ -194,6 +194,11 @@ equal('its oracle', 'assertion', vim.json.decode(vim.fn.getreg('"')).oracle)
 step('written as a test')
 local test = vim.fs.joinpath(env('PROJECT'), 'test/Vault.bellwether.t.sol')
 assert(not vim.uv.fs_stat(test))
+local offer
+vim.lsp.handlers['window/showMessageRequest'] = function(_, params)
+  offer = params
+  return vim.NIL
+end
 apply('Generate regression test')
 await('the test', function()
   local buffer = vim.fn.bufnr(test)
@@ -203,6 +208,9 @@ assert(vim.api.nvim_get_current_line():find('function test_skim_doesNotPanic', 1
 vim.cmd.wall()
 local written = table.concat(vim.fn.readfile(test), '\n')
 assert(written:find('function test_skim_doesNotPanic', 1, true), written)
+await('the offer to run it', function()
+  return offer and offer.actions[1].title == 'Run it'
+end)
 
 step('listed with its verdict')
 await('a failing test in the status', function()

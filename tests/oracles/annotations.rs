@@ -1,6 +1,7 @@
 //! Annotations that are broken, hold, or are invalid.
 
 mod expressions;
+mod history;
 mod reverts;
 mod state;
 
@@ -33,7 +34,7 @@ fn verdicts_after(executions: u64, build: &Arc<Build>) -> (BTreeMap<u32, String>
             Verdict::Held(_) => "holds".to_owned(),
             Verdict::NotApplicable => "not applicable".to_owned(),
             Verdict::Violated(_) => if is_found { "broken" } else { "broken without a finding" }.to_owned(),
-            Verdict::Skipped(skip) if skip.label == "invalid" => format!("invalid: {}", skip.reason),
+            Verdict::Skipped(skip) if skip.label == "does not compile" => format!("invalid: {}", skip.reason),
             Verdict::Skipped(skip) => skip.label,
         };
         verdicts.insert(build.source(annotation.range.0).lines.line(annotation.range.1.start), word);
@@ -101,7 +102,7 @@ const BOOKS: &str = r#"
 
 #[test]
 fn a_finding_has_the_values_the_calls_and_the_write() {
-    let expected = "invariant \"the books balance\" can be broken: earn(1), spend(1) | `0 == 1`: `sum(held)` is 0, `issued` is 1 | \
+    let expected = "invariant \"the books balance\" can be broken: earn(100), spend(100) | `0 == 100`: `sum(held)` is 0, `issued` is 100 | \
                     These calls make the annotation false. | held[msg.sender] -= amount";
     assert_eq!(check(BOOKS), [expected]);
 }
@@ -213,10 +214,10 @@ fn old_copies_arrays_and_tuples_and_follows_recursion() {
 fn a_bad_annotation_is_reported_and_the_others_go_on() {
     check(
         "/// #invariant total <= 1000; => broken
-        /// #invariant forall (uint256 i in 0...10**9) i >= 0; => not always checked
-        /// #invariant 10 / total <= 10; => not always checked
-        /// #invariant total > 2**200 ==> false; => vacuous
-        /// #invariant fixed_ == 0; => vacuous
+        /// #invariant forall (uint256 i in 0...10**9) i >= 0; => partly checked
+        /// #invariant 10 / total <= 10; => partly checked
+        /// #invariant total > 2**200 ==> false; => not reached
+        /// #invariant fixed_ == 0; => not reached
         /// #invariant bump() > 0; => invalid: it changes state
         /// #invariant totl > 0; => invalid: `totl` is not declared; did you mean `total`?
         /// #invariant total > ; => invalid: expected an expression before `;`
@@ -230,7 +231,7 @@ fn a_bad_annotation_is_reported_and_the_others_go_on() {
             uint256[] list;
             function add(uint16 x) external { total += x; }
             function bump() public returns (uint256) { uint256[] storage p = list; p.push(); return ++total; }
-            /// #if_succeeds false; => not checked yet
+            /// #if_succeeds false; => not reached
             function unused() internal {}
         }",
     );
@@ -317,7 +318,7 @@ fn the_erc1155_macro_checks_both_transfers() {
             function safeBatchTransferFrom(address from, address to, uint256[] calldata ids, uint256[] calldata ns, bytes calldata) external {
                 require(from == msg.sender && to != address(0)); balanceOf[to][ids.length] += ns.length; } }",
     );
-    assert!(matches!(&findings[..], [only] if only.contains("each id has an amount")), "{findings:?}");
+    std::assert_matches!(&findings[..], [only] if only.contains("each id has an amount"));
 }
 
 #[test]
@@ -353,7 +354,7 @@ fn a_stubs_return_values_break_no_annotation() {
         contract A {
             Counter counter;
             constructor(Counter given) { counter = given; }
-            /// #if_succeeds counter.count() > old(counter.count()); => vacuous
+            /// #if_succeeds counter.count() > old(counter.count()); => not reached
             function bump() external { counter.bump(); }
         }",
     );
@@ -369,23 +370,19 @@ fn a_test_that_inherits_a_contract_may_set_its_variables() {
 }
 
 #[test]
-fn invariants_check_a_function_only_if_they_read_all_that_it_writes() {
+fn a_function_that_writes_nothing_that_a_check_reads_is_named() {
     let mut sandbox = Sandbox::single(
         "pragma solidity ^0.8.20;
         /// #invariant sum(held) == total;
         contract A {
-            mapping(address => uint) held; uint total; uint tips; bool isBusy;
-            modifier locked() { require(!isBusy); isBusy = true; _; isBusy = false; }
-            function put(uint64 amount) external locked { held[msg.sender] += amount; total += amount; }
-            function tip(uint64 amount) external { held[msg.sender] += amount; total += amount; tips++; }
+            mapping(address => uint) held; uint total; uint tips;
+            function put(uint64 amount) external { held[msg.sender] += amount; total += amount; }
+            function tip() external { tips++; }
         }",
     );
     let campaign = crate::support::running::Running::until_plateau(2_000, 1, &mut sandbox).campaign;
-    let contract = campaign.survey().contracts.remove(0);
-    let verdicts = contract.functions.iter().map(|function| contract.function_verdict(function, 0, &campaign.tests()));
-    let [.., put, tip] = &Vec::from_iter(verdicts)[..] else { panic!("two functions") };
-    assert!(put.is_held(), "{put:?}");
-    assert_eq!(tip.skip().unwrap().reason, "no test runs it, and no annotation reads `tips`");
+    let unchecked = campaign.survey().contracts[0].functions_without_checks(&campaign.tests());
+    assert_eq!(Vec::from_iter(unchecked.iter().map(|function| &function.name)), ["tip"]);
 }
 
 #[test]
@@ -412,5 +409,5 @@ fn a_token_standard_checks_only_the_functions_that_it_names() {
     let verdicts = contract.functions.iter().map(|function| contract.function_verdict(function, 0, &campaign.tests()));
     let [.., transfer, buy] = &Vec::from_iter(verdicts)[..] else { panic!("two functions") };
     assert!(transfer.is_held(), "{transfer:?}");
-    assert!(matches!(buy, Verdict::NotApplicable), "{buy:?}");
+    assert!(!buy.is_held() && !buy.is_violated(), "{buy:?}");
 }

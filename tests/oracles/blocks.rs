@@ -97,6 +97,20 @@ fn a_deadline_is_no_finding() {
 }
 
 #[test]
+fn a_short_period_is_no_finding() {
+    check(
+        "contract A { mapping(address => uint256) paid; uint256 opens;
+            function pay() external payable { paid[msg.sender] += msg.value; opens = block.timestamp + 1; }
+            function back() external {
+                if (block.timestamp < opens || block.timestamp > opens + 2) return;
+                uint256 amount = paid[msg.sender];
+                paid[msg.sender] = 0;
+                payable(msg.sender).transfer(amount); } }",
+        expect![[""]],
+    );
+}
+
+#[test]
 fn a_dutch_auction_is_no_finding() {
     check_file(
         "pragma solidity ^0.5.0;

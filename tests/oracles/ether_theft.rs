@@ -352,6 +352,18 @@ fn share_inflation_is_reported_as_profit() {
 }
 
 #[test]
+fn a_donation_that_moves_no_price_is_no_inflation() {
+    let found = crate::exploits::reported(
+        "contract A { mapping(address => uint256) deposits; mapping(address => uint256) debts;
+            receive() external payable {}
+            function deposit() external payable { deposits[msg.sender] += msg.value; }
+            function borrow(uint256 amount) external { debts[msg.sender] += amount; payable(msg.sender).transfer(amount); } }",
+        "alice: deposit{value: 100}(); alice: receive{value: 100}(); bob: deposit{value: 100}(); alice: borrow(300)",
+    );
+    assert!(!found.contains("inflate"), "{found}");
+}
+
+#[test]
 fn an_attackers_exit_is_repaired() {
     let mut sandbox = Sandbox::single(
         "contract A { mapping(address => uint256) public shares; uint256 public supply;

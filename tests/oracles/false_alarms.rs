@@ -463,6 +463,20 @@ fn a_value_that_a_restricted_function_also_writes_may_be_open() {
 }
 
 #[test]
+fn a_restricted_function_that_counts_in_a_total_does_not_protect_it() {
+    let verdict = |step: &str| {
+        let source = format!(
+            "pragma solidity ^0.8.0; contract A {{ address admin = msg.sender; uint total; uint toll;
+                function put(uint n) external {{ total += n; }}
+                function tune(uint n) external {{ require(msg.sender == admin); toll = n; total += {step}; }} }}"
+        );
+        reported(&source, "tune(70); alice: put(5)")
+    };
+    assert_eq!(verdict("1"), "");
+    assert_eq!(verdict("n"), "warning[access-control] function put: anyone can raise a restricted value");
+}
+
+#[test]
 fn an_id_that_equals_the_owners_address_is_not_the_owner() {
     let source = "pragma solidity ^0.8.0; contract A { address warden = msg.sender; mapping(uint => address) driver;
         function park(uint bay) external { require(driver[bay] == address(0)); driver[bay] = msg.sender; }
@@ -624,4 +638,104 @@ fn a_dependencys_enumeration_rejects_every_index_once_it_is_empty() {
     };
     assert_eq!(verdict("lib/kit"), "");
     assert!(verdict("src").ends_with("[compiler-check]"));
+}
+
+#[test]
+fn a_loop_that_counts_down_may_start_below_an_empty_list() {
+    let source = "pragma solidity ^0.8.0; contract A { uint sum;
+        function add(uint[] calldata all) external {
+            unchecked { uint total; for (uint i = all.length - 1; i < all.length; --i) total ^= all[i]; sum = total; } } }";
+    assert_eq!(reported(source, "add([1]); alice: add([])"), "");
+}
+
+#[test]
+fn a_fee_that_the_debited_wallet_has_accepted_is_no_theft() {
+    let thefts = |check: &str| {
+        let source = format!(
+            "interface Wallet {{ function validate(uint fee) external; }}
+            contract A {{ mapping(address => uint) deposit;
+                function depositTo(Wallet wallet) external payable {{ deposit[address(wallet)] += msg.value; }}
+                function handle(Wallet wallet, uint fee) external {{
+                    {check} deposit[address(wallet)] -= fee; payable(msg.sender).transfer(fee); }} }}"
+        );
+        let mut sandbox = Sandbox::single(&source);
+        let ended = fuzz_with_errors(&sandbox.build(), &sandbox.project().config, 1, 2_000, &["A"]);
+        ended.findings.iter().filter(|it| it.level.is_serious()).count()
+    };
+    assert_eq!([thefts("wallet.validate(fee);"), thefts("").min(1)], [0, 1]);
+}
+
+/// The oracles of the errors and warnings that a short search of `A` reports.
+fn alarms(mut sandbox: Sandbox) -> Vec<&'static str> {
+    let ended = fuzz_with_errors(&sandbox.build(), &sandbox.project().config, 1, 4_000, &["A"]);
+    ended.findings.iter().filter(|it| it.level.is_serious()).map(|it| it.violation.oracle).collect()
+}
+
+#[test]
+fn a_stored_token_of_the_attacker_is_no_gain_by_reentrancy() {
+    let source = "interface Token { function pull(address from) external; }
+        contract A { uint shelf; mapping(uint => address) tokens;
+            function list(uint at, address token) external { shelf = at; Token(token).pull(msg.sender); tokens[shelf] = token; }
+            function choose(uint at) external { shelf = at; } }";
+    assert_eq!(alarms(Sandbox::single(source)), [""; 0]);
+}
+
+#[test]
+fn a_signature_that_may_be_empty_need_not_be_checked() {
+    let claims = |condition: &str| {
+        alarms(Sandbox::single(&format!(
+            "contract A {{ address key; uint claims;
+                function claim(bytes calldata signature) external {{
+                    address signer;
+                    if ({condition}) signer = ecrecover(0, uint8(signature[64]), bytes32(signature[:32]), bytes32(signature[32:64]));
+                    require(key == address(0) || signer == key);
+                    claims++; }} }}"
+        )))
+    };
+    assert_eq!(claims("signature.length > 0"), [""; 0]);
+    assert_eq!(claims("true"), ["signature-replay"]);
+}
+
+#[test]
+fn a_wrap_that_needs_a_made_up_record_is_information() {
+    let source = "interface Staking { struct Stake { uint shares; uint until; } function stake(address) external view returns (Stake memory); }
+        contract A { Staking staking; uint epoch; mapping(uint => uint) paid;
+            constructor(Staking it) { staking = it; }
+            function settle() external { if (staking.stake(address(this)).until != 0) unchecked { paid[epoch - 1] = 1; } } }";
+    assert_eq!(alarms(Sandbox::single(source)), [""; 0]);
+}
+
+#[test]
+fn a_number_that_a_mock_relays_is_no_users_choice() {
+    let draws = |guard: &str| {
+        alarms(Sandbox::new(&format!(
+            "//- foundry.toml\n//- src/A.sol\npragma solidity ^0.8.20;
+            contract A {{ address oracle; uint64 seed;
+                constructor(address it) {{ oracle = it; }}
+                function accept(uint random) external {{ {guard} seed = uint64(random); }} }}
+            //- test/A.t.sol\npragma solidity ^0.8.20; import '../src/A.sol';
+            contract MockOracle {{ function answer(A it, uint random) external {{ it.accept(random); }} }}
+            contract ATest {{ A a; MockOracle oracle;
+                function setUp() public {{ oracle = new MockOracle(); a = new A(address(oracle)); }}
+                function test_nothing() public {{}} }}"
+        )))
+    };
+    assert_eq!(draws("require(msg.sender == oracle);"), [""; 0]);
+    assert_eq!(draws(""), ["overflow"]);
+}
+
+#[test]
+fn a_payout_that_a_stand_in_permits_is_information() {
+    let sweeps = |guard: &str| {
+        alarms(Sandbox::single(&format!(
+            "interface Core {{ function isGovernor(address) external view returns (bool); }}
+            contract A {{ Core core; mapping(address => uint) held;
+                constructor(Core it) {{ core = it; }}
+                function put() external payable {{ held[msg.sender] += msg.value; }}
+                function take() external {{ uint all = held[msg.sender]; held[msg.sender] = 0; payable(msg.sender).transfer(all); }}
+                function sweep(uint amount) external {{ {guard} payable(msg.sender).transfer(amount); }} }}"
+        )))
+    };
+    assert_eq!(sweeps("require(core.isGovernor(msg.sender));"), [""; 0]);
+    assert!(sweeps("").contains(&"ether-theft"));
 }

@@ -81,7 +81,9 @@ fn a_slot_is_followed_through_arguments_libraries_and_value_types() {
         assert_eq!(headlines(&upgraded.to(&source("uint256 total; uint256 fee;"))), [""; 0], "{pointer}");
         assert_eq!(
             headlines(&upgraded.to(&source("uint256 fee; uint256 total;"))),
-            ["error layout-change: `total` does not return what it stored before the upgrade"],
+            [
+                "error layout-change: the upgrade changes the storage layout: `total` does not return what it stored before the upgrade"
+            ],
             "{pointer}"
         );
     }
@@ -109,6 +111,8 @@ fn a_namespace_of_one_word_may_be_read_through_a_general_struct() {
     assert_eq!(headlines(&upgraded.to(&vault(&word))), [""; 0]);
     assert_eq!(
         headlines(&upgraded.to(&vault(&word.replace("eab500", "eab600")))),
-        ["warning layout-change: nothing reads the namespace `erc7201:example.main` any more"]
+        [
+            "warning layout-change: the upgrade changes the storage layout: nothing reads the namespace `erc7201:example.main` any more"
+        ]
     );
 }

@@ -48,7 +48,8 @@ fn versions_are_paired_by_annotation_script_and_name() {
             let old = format!("contract Gate is {base} {{ uint public cap; uint public toll; }}");
             compare(&format!("{old}\n{head} is {base} {{ {variables} }}"), &[("scripts/up.ts", script)])
         };
-        let expected = level.map(|level| format!("{level}: `toll` now reads what `cap` wrote"));
+        let expected = level
+            .map(|level| format!("{level}: the upgrade changes the storage layout: `toll` now reads what `cap` wrote"));
         assert_eq!(with("uint public toll;"), Vec::from_iter(expected), "{head}");
         assert_eq!(with("uint public cap; uint public toll; uint public extra;"), NONE, "{head}");
     }
@@ -100,7 +101,8 @@ fn the_last_deployment_in_a_manifest_is_compared() {
             "contract Gate is Uups { uint public toll; }",
             &[(&format!(".openzeppelin/{network}.json"), &text)],
         );
-        let expected = level.map(|level| format!("{level}: `toll` now reads what `cap` wrote"));
+        let expected = level
+            .map(|level| format!("{level}: the upgrade changes the storage layout: `toll` now reads what `cap` wrote"));
         assert_eq!(found, Vec::from_iter(expected), "{network} {text}");
     }
 }
@@ -202,4 +204,36 @@ fn a_factory_pairs_a_proxy_with_its_implementation() {
     assert_eq!(compare(proxy, &files), NONE);
     let expected = "error: `upgrader` of Front shares storage with `pending` of Registry";
     assert_eq!(compare(&format!("{proxy}{factory}"), &files), [expected]);
+}
+
+#[test]
+fn facets_are_compared_in_all_storage_that_they_use() {
+    let with = |one: &str, two: &str| {
+        let source = format!(
+            "struct App {{ uint fee; uint orders; }}
+             function app() pure returns (App storage placed) {{ assembly {{ placed.slot := 0 }} }}
+             contract One {{ {one} }} contract Two {{ {two} }}
+             contract Diamond {{ bytes32 constant ROUTES = keccak256('routes'); struct Routes {{ mapping(bytes4 => address) to; }}
+                 function routes() private pure returns (Routes storage placed) {{ bytes32 at = ROUTES; assembly {{ placed.slot := at }} }}
+                 constructor() {{ routes().to[0x00000001] = address(new One()); routes().to[0x00000002] = address(new Two()); }}
+                 fallback() external {{ (bool ok,) = routes().to[msg.sig].delegatecall(msg.data); require(ok); }} }}"
+        );
+        compare(&source, &[])
+    };
+    let placing = "function setFee(uint to) external { app().fee = to; }";
+    let found = with(placing, "bool locked; function lock() external { locked = true; }");
+    assert!(found.contains(&"error: `locked` of Two shares storage with `fee` of One".to_owned()), "{found:?}");
+    assert_eq!(with(placing, "App s; function order() external { s.orders += s.fee + 1; }"), NONE);
+
+    let constant = "uint constant MARK = 0; function mark() external { assembly { sstore(MARK, 1) } }";
+    let found = with(constant, "bool locked; function lock() external { locked = true; }");
+    assert!(found.iter().any(|it| it.ends_with("`locked` of Two shares storage with `MARK` of One")), "{found:?}");
+
+    let locking = "bool transient locked; function lock() external { locked = true; }";
+    let found = with(locking, "address transient payer; function pay() external { payer = msg.sender; }");
+    assert!(
+        found.contains(&"warning: `payer` of Two shares transient storage with `locked` of One".to_owned()),
+        "{found:?}"
+    );
+    assert_eq!(with(locking, locking), NONE);
 }

@@ -1,6 +1,9 @@
 //! Downcasts that lose bits, and near misses that are bounded or harmless.
 
-use crate::overflow::{check, check_for};
+use crate::{
+    overflow::{check, check_for},
+    support::{sandbox::Sandbox, told},
+};
 use expect_test::expect;
 
 #[test]
@@ -244,4 +247,20 @@ fn a_truncated_quantity_in_a_price_is_reported() {
               2e15 does not fit in uint16, and is truncated to 0. With the result capped at 65535, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
+}
+
+#[test]
+fn the_mask_of_a_packed_slot_is_no_truncation() {
+    let mut sandbox = Sandbox::new(
+        "//- foundry.toml\n[profile.default]\noptimizer = true\noptimizer_runs = 8000\n//- src/A.sol\npragma solidity ^0.8.0;
+        contract A { uint64 public first; uint64 public last; uint128 public locked; uint256 public total; event Harvest(address by);
+            function cast(uint256 x) internal pure returns (uint128) { require(x < 1 << 128); return uint128(x); }
+            function harvest(uint256 amount) external {
+                if (first == 0) first = uint64(block.timestamp);
+                locked = cast(amount);
+                total = amount;
+                last = uint64(block.timestamp);
+                emit Harvest(msg.sender); } }",
+    );
+    assert_eq!(told::findings(&mut sandbox), "");
 }

@@ -75,7 +75,7 @@ fn an_inserted_variable_reads_old_data() {
         "    address public owner = msg.sender;\n    bool public paused;",
         "    uint256 public fee;\n    address public owner = msg.sender;\n    bool public paused;",
         expect![[r#"
-            error 6: `fee` now reads what `owner` wrote: fee()
+            error 6: the upgrade changes the storage layout: `fee` now reads what `owner` wrote: fee()
               Run on what the first build of this session stored, `fee()` returns 61453 while `owner` holds owner, and returns 0 while it holds 0: the two runs differ in nothing else. Also: `fee` now reads what `paused` wrote. Add new variables after all others, or take their slots from the end of a gap.
         "#]],
     );
@@ -95,7 +95,7 @@ fn a_flag_reads_an_address() {
         "    address public owner;\n    uint256 public total;",
         "    bool public paused;\n    uint256 public total;\n    address public owner;",
         expect![[r#"
-            error 6: `paused` now reads what `owner` wrote: paused()
+            error 6: the upgrade changes the storage layout: `paused` now reads what `owner` wrote: paused()
               Run on what the first build of this session stored, `paused()` returns 1 while `owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. Add new variables after all others, or take their slots from the end of a gap.
         "#]],
     );
@@ -107,9 +107,9 @@ fn a_view_function_proves_a_change_without_getters() {
         "    address owner;\n    uint256 total;\n    function sum() external view returns (uint256) { return total; }",
         "    uint256 total;\n    address owner;\n    function sum() external view returns (uint256) { return total; }",
         expect![[r#"
-            error 6: `total` now reads what `owner` wrote: sum()
+            error 6: the upgrade changes the storage layout: `total` now reads what `owner` wrote: sum()
               Run on what the first build of this session stored, `sum()` returns 659918 while `owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. Keep the existing variables in their order and with their types.
-            warning 7: `owner` now reads what `total` wrote
+            warning 7: the upgrade changes the storage layout: `owner` now reads what `total` wrote
               The layout of the first build of this session differs; no function was found that returns the stored word, so nothing was run to prove it. Add new variables after all others, or take their slots from the end of a gap.
         "#]],
     );
@@ -121,9 +121,9 @@ fn an_unproved_change_is_a_warning() {
         "    address owner;\n    uint256 total;",
         "    uint256 total;\n    address owner;",
         expect![[r#"
-            warning 6: `total` now reads what `owner` wrote
+            warning 6: the upgrade changes the storage layout: `total` now reads what `owner` wrote
               The layout of the first build of this session differs; no function was found that returns the stored word, so nothing was run to prove it. Keep the existing variables in their order and with their types.
-            warning 7: `owner` now reads what `total` wrote
+            warning 7: the upgrade changes the storage layout: `owner` now reads what `total` wrote
               The layout of the first build of this session differs; no function was found that returns the stored word, so nothing was run to prove it. Add new variables after all others, or take their slots from the end of a gap.
         "#]],
     );
@@ -135,7 +135,7 @@ fn a_rename_is_a_warning_that_suggests_the_annotation() {
         "    address public owner;",
         "    address public admin; function leave() external { admin = address(0); }",
         expect![[r#"
-            warning 6: `admin` now reads what `owner` wrote: admin()
+            warning 6: the upgrade changes the storage layout: `admin` now reads what `owner` wrote: admin()
               Run on what the first build of this session stored, `admin()` returns 659918 while `owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. If the new name is intended, add this above it: `/// @custom:oz-renamed-from owner`.
         "#]],
     );
@@ -147,7 +147,7 @@ fn a_narrower_integer_loses_data() {
         "    uint256 public total;",
         "    uint128 public total;",
         expect![[r#"
-            error 6: `total` does not return what it stored before the upgrade: total()
+            error 6: the upgrade changes the storage layout: `total` does not return what it stored before the upgrade: total()
               Run on what the first build of this session stored, `total()` returns 0xffffffffffffffffffffffffffffffff where it returned 0xffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff before the upgrade. Keep the variable's type. Members can be appended to enums, and to structs with free slots after them.
         "#]],
     );
@@ -195,7 +195,7 @@ fn reordered_members_in_a_mapping_are_reported() {
         "    struct Position { address owner; uint256 amount; }\n    mapping(address => Position) public positions;",
         "    struct Position { uint256 amount; address owner; }\n    mapping(address => Position) public positions;",
         expect![[r#"
-            error 7: `positions[…].amount` now reads what `positions[…].owner` wrote: positions(alice)
+            error 7: the upgrade changes the storage layout: `positions[…].amount` now reads what `positions[…].owner` wrote: positions(alice)
               Run on what the first build of this session stored, `positions(alice)` returns 659918 while `positions[…].owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. Also: `positions[…].owner` now reads what `positions[…].amount` wrote. Keep the variable's type. Members can be appended to enums, and to structs with free slots after them.
         "#]],
     );
@@ -207,7 +207,7 @@ fn reordered_members_in_an_array_are_reported() {
         "    struct Item { uint256 price; address seller; }\n    Item[] public items;",
         "    struct Item { address seller; uint256 price; }\n    Item[] public items;",
         expect![[r#"
-            error 7: `items[0].seller` now reads what `items[0].price` wrote: items(0)
+            error 7: the upgrade changes the storage layout: `items[0].seller` now reads what `items[0].price` wrote: items(0)
               Run on what the first build of this session stored, `items(0)` returns 1 while `items[0].price` holds 1, and returns 0 while it holds 0: the two runs differ in nothing else. Also: `items[0].price` now reads what `items[0].seller` wrote. Keep the variable's type. Members can be appended to enums, and to structs with free slots after them.
         "#]],
     );
@@ -224,7 +224,7 @@ fn an_insertion_into_a_namespace_is_reported() {
         &main("uint256 total;"),
         &main("address owner; uint256 total;"),
         expect![[r#"
-            error 7: `total` does not return what it stored before the upgrade: total()
+            error 7: the upgrade changes the storage layout: `total` does not return what it stored before the upgrade: total()
               Run on what the first build of this session stored, `total()` returns 0 where it returned 1 before the upgrade. Also: `owner` now reads what `total` wrote. Add new variables after all others, or take their slots from the end of a gap.
         "#]],
     );
@@ -286,7 +286,7 @@ fn the_last_commit_is_the_baseline() {
     upgraded.sandbox.write("src/Other.sol", &other.replace("uint256 public a", "address public b; uint256 public a"));
     let found = upgraded.to(&vault("    uint256 public fee;\n    address public owner;"));
     expect![[r#"
-        error 6: `fee` now reads what `owner` wrote: fee()
+        error 6: the upgrade changes the storage layout: `fee` now reads what `owner` wrote: fee()
           Run on what the last commit stored, `fee()` returns 659918 while `owner` holds alice, and returns 0 while it holds 0: the two runs differ in nothing else. Add new variables after all others, or take their slots from the end of a gap.
     "#]].assert_eq(&told(&found));
 }

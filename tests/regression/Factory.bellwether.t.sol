@@ -39,12 +39,7 @@ contract FactoryRegressionTest {
         tokenA.mint(address(pair), 1);
 
         vm.prank(bob);
-        try pair.swap(1, 0, bob, "") {}
-        catch Panic(uint256 code) {
-            require(code != 0x01, "assertion can fail");
-        } catch {
-            // Reverting is a valid fix.
-        }
+        pair.swap(1, 0, bob, "");
     }
 }
 

@@ -25,12 +25,7 @@ contract MarketRegressionTest {
         vm.prank(alice);
         coin.burn(1);
 
-        try market.audit() {}
-        catch Panic(uint256 code) {
-            require(code != 0x01, "assertion can fail");
-        } catch {
-            // Reverting is a valid fix.
-        }
+        market.audit();
     }
 }
 

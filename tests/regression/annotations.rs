@@ -3,7 +3,24 @@
 use crate::workplace::{FOUNDRY, SOLC, Workplace, write};
 
 /// Each contract with its bug and the fix.
-const CASES: [(&str, &str, &str); 19] = [
+const CASES: [(&str, &str, &str); 21] = [
+    (
+        "contract A { mapping(address => uint256) held;
+            function put() external payable { held[msg.sender] += 2 * msg.value; }
+            /// #if_succeeds $received(msg.sender) <= $paid(msg.sender);
+            function take() external { uint256 all = held[msg.sender]; held[msg.sender] = 0; payable(msg.sender).transfer(all); } }",
+        "2 * ",
+        "",
+    ),
+    (
+        "/// #ghost uint256 asked;
+        /// #invariant queued == asked;
+        contract A { uint256 public queued;
+            /// #update asked := asked + n;
+            function ask(uint8 n) external { queued = n; } }",
+        "queued = n",
+        "queued += n",
+    ),
     (
         "/// #invariant sum(staked) == sum(stakes.amount);
         contract A { struct Stake { uint64 since; uint128 amount; }

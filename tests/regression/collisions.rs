@@ -40,12 +40,14 @@ fn moving_either_variable_fixes_a_slot_collision() {
                 // The slot of `keeper` of A.
                 bytes32 slot = bytes32(uint256(0));
                 uint256 valueBefore = uint160(uint256(vm.load(address(a), slot)) >> 8);
-                // Moving the variable is a valid fix.
-                if (valueBefore == 0) return;
-                try a.stop() {} catch {} // Reverting is a valid fix.
-                require(
-                    uint160(uint256(vm.load(address(a), slot)) >> 8) == valueBefore, "`keeper` of A is written as slot `FLAG`"
-                );"#]]
+                a.stop();
+
+                if (valueBefore != 0) {
+                    require(
+                        uint160(uint256(vm.load(address(a), slot)) >> 8) == valueBefore,
+                        "`keeper` of A is written as slot `FLAG`"
+                    );
+                }"#]]
     .assert_eq(&check("slot-collision", source, &fixes));
 }
 

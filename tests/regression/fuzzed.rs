@@ -5,7 +5,7 @@ use crate::{
     workplace::{FORGE_STD, FOUNDRY, SOLC, Workplace, deployed, step, write},
 };
 use bellwether_finding::Finding;
-use bellwether_testgen::{TestFiles, regression_path};
+use bellwether_testgen::{Subject, TestFiles, regression_path};
 
 fn place(source: &str) -> Workplace {
     Workplace::with(|root| {
@@ -30,11 +30,11 @@ fn a_fuzz_test_joins_the_fixed_one_and_fails_on_a_half_fix() {
     let calls = [step("alice", "pay()", []).value("5000"), step("alice", "cancel(uint128)", ["5000"])];
     let finding = place.finding("A", deployed([]), calls);
     place.add(&finding);
-    let test = files(&place, &finding).drafts(&finding, &place.project).unwrap().remove(0);
+    let test = files(&place, &finding).drafts(&Subject::plain(&finding), &place.project).unwrap().remove(0);
     let text = &test.changes[0].after;
     assert!(text.contains("(uint128 amount) public") && text.matches("\ncontract ").count() == 1, "{text}");
     write(&test.changes[0].path, text);
-    assert_eq!(files(&place, &finding).drafts(&finding, &place.project).unwrap()[0].changes, []);
+    assert_eq!(files(&place, &finding).drafts(&Subject::plain(&finding), &place.project).unwrap()[0].changes, []);
 
     for (fix, failing) in [("", 2), ("if (amount < 1e9) total -= amount;", 1), ("total -= amount;", 0)] {
         write(
@@ -50,5 +50,5 @@ fn a_fuzz_test_joins_the_fixed_one_and_fails_on_a_half_fix() {
 fn a_bug_at_one_amount_gets_no_fuzz_test() {
     let place = place("contract A { function set(uint256 amount) external pure { assert(amount != 5000); } }");
     let finding = place.finding("A", deployed([]), [step("alice", "set(uint256)", ["5000"])]);
-    assert!(files(&place, &finding).drafts(&finding, &place.project).is_err());
+    assert!(files(&place, &finding).drafts(&Subject::plain(&finding), &place.project).is_err());
 }

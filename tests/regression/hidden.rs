@@ -5,7 +5,7 @@ use crate::{
     workplace::{FOUNDRY, SOLC, Workplace, write},
 };
 use bellwether_finding::Finding;
-use bellwether_testgen::{RegressionError, TestFiles, regression_path};
+use bellwether_testgen::{RegressionError, Subject, TestFiles, regression_path};
 
 /// Checks that the test of an oracle's first finding in a contract is red, and green after a replacement.
 fn check((oracle, contract): (&str, &str), source: &str, (bug, fix): (&str, &str), solc: &[&str]) {
@@ -110,10 +110,10 @@ fn a_library_for_a_compiler_that_tests_cannot_use() {
     let wrapper = path.with_file_name("FeesWrapper.bellwether.wrapper.sol");
     let refusal = || {
         let files = TestFiles::read(&path, &place.project, |it| Ok::<_, ()>(std::fs::read_to_string(it).ok()));
-        files.unwrap().drafts(&finding, &place.project).unwrap_err()
+        files.unwrap().drafts(&Subject::plain(&finding), &place.project).unwrap_err()
     };
     write(&wrapper, "// The user's text.");
-    assert!(matches!(refusal(), RegressionError::Existing { path, .. } if path == wrapper));
+    std::assert_matches!(refusal(), RegressionError::Existing { path, .. } if path == wrapper);
     std::fs::remove_file(&wrapper).unwrap();
     std::os::unix::fs::symlink(outside.path().join("A.sol"), &wrapper).unwrap();
     assert_eq!(refusal(), RegressionError::Outside { path: wrapper.clone() });

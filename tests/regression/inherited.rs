@@ -5,7 +5,7 @@ use crate::{
     workplace::{FOUNDRY, SOLC, Workplace, write},
 };
 use bellwether_finding::{Finding, shrink};
-use bellwether_testgen::host_path;
+use bellwether_testgen::{RegressionError, host_path, regression_test};
 use bellwether_world::{harness::Harness, input::Sequence};
 use expect_test::expect;
 use serde_json::json;
@@ -64,7 +64,7 @@ contract Pranked is Base {
 
 const MORE_TESTS: &str = r#"
 contract Plain is Base {
-    function test_fuzz(uint256 b) external { safe.fuzz(b); vm.assume(b > 2); }
+    function test_fuzz(uint256 b) external { safe.fuzz(b); }
     function test_masked() public { vm.expectPartialRevert(Safe.TooMuch.selector); safe.masked(3); }
     function test_expected() public { vm.expectRevert(); safe.expected(6); }
     function test_own() public pure { assert(false); }
@@ -156,6 +156,10 @@ fn production_asserts_that_fail_under_tests() {
         Unopened: setUp() fails: panic 0x01, at src/Safe.sol:19"#]].assert_eq(&(found.iter().map(told).collect::<String>() + &ended.errors.join("\n")));
 
     found.retain(|finding| finding.violation.oracle == "assertion");
+    let needs_none = |finding: &mut Finding| {
+        matches!(regression_test(finding, &place.project, None), Err(RegressionError::AlreadyFails { .. }))
+    };
+    assert_eq!(Vec::from_iter(found.extract_if(.., needs_none).map(|finding| finding.lines.line)), [15, 17]);
     red_then_green(&place, &found);
     // It passed above, too: a broadcast deploys at the same address in both EVMs.
     let address =
@@ -170,7 +174,7 @@ fn direct_calls_end_an_open_prank_and_name_contracts_by_expression() {
     red_then_green(&place, &[finding.unwrap()]);
     let text = std::fs::read_to_string(place.project.root.join("test/SafeInPranked.bellwether.t.sol")).unwrap();
     for part in
-        ["cheatcodes.stopPrank();", "cheatcodes.prank(keeper);", "try safe.audit()", "Ledger ledger = safe.ledger();"]
+        ["cheatcodes.stopPrank();", "cheatcodes.prank(keeper);", "safe.audit();", "Ledger ledger = safe.ledger();"]
     {
         assert!(text.contains(part), "{part}\n{text}");
     }
@@ -212,32 +216,4 @@ fn a_test_joins_the_contract_of_its_world_and_leaves_the_rest_of_the_file() {
     assert!(TESTS.lines().all(|line| lines.any(|it| it == line)), "{text}");
     assert_eq!(std::fs::read_dir(path.parent().unwrap()).unwrap().count(), 1, "no other file is written");
     check_written(&place, &[finding]);
-}
-
-#[test]
-fn a_copied_setup_keeps_an_override_but_not_a_function_that_only_has_the_word() {
-    let worded = "abstract contract Hooked is Base {
-    function setUp() public override { super.setUp(); prepare(); }
-    function prepare() internal virtual {}
-}
-contract Worded is Hooked {
-    function prepare() internal override { safe.ledger().add(1); }
-    function overrideAmount() internal pure returns (uint256) { return 7; }
-    function test_amount() public view { safe.fuzz(overrideAmount()); }
-}
-";
-    let place =
-        Workplace::of_files([FOUNDRY, ("src/Safe.sol", SOURCE), ("test/Safe.t.sol", &[TESTS, worded].concat())]);
-    let safe = place.build.find_contract("", "Safe").unwrap();
-    let harness = Arc::new(Harness::made_in(&place.harness("", "Worded"), safe).unwrap());
-    let mut sequence = Sequence { setup: harness.setup.clone(), transactions: Vec::new() }.to_json(&harness.calls);
-    let keeper = "0x00000000000000000000000000000000beef0001";
-    let call = json!({ "contract": "safe", "function": "fuzz(uint256)", "args": ["2"], "sender": keeper, "value": "0", "delay_seconds": 0, "delay_blocks": 0 });
-    sequence.as_array_mut().unwrap().push(call);
-    place.add(&place.finding_by(&harness, &sequence));
-
-    let text = std::fs::read_to_string(place.project.root.join("test/SafeInWorded.bellwether.t.sol")).unwrap();
-    assert!(text.contains("RegressionTest is Hooked {"), "{text}");
-    assert!(text.contains("function prepare() internal override"), "{text}");
-    assert!(!text.contains("overrideAmount") && !text.contains("test_amount"), "{text}");
 }

@@ -17,18 +17,15 @@ fn several_findings_of_one_contract_share_a_file() {
     let findings = [
         splitter(step("alice", "share(uint256)", ["0"])),
         splitter(step("alice", "left(uint256)", ["0"])),
-        splitter(step("alice", "left(uint256)", ["1"])),
         of("Board", step("alice", "scoreAt(uint256)", ["0"])),
         of("Proposal", step("alice", "moveTo(uint8)", ["3"])),
         of("Notebook", step("alice", "undo()", [])),
         of("Calculator", step("alice", "compute(uint256)", ["0"])),
     ];
-    checks.check_rejecting(&findings, (&[SOLC], &[]), Some("LastMember()"), |root| {
-        take_twin(&root.join("src"), "Checks")
-    });
+    checks.check(&findings, &[SOLC], &[], |root| take_twin(&root.join("src"), "Checks"));
     let text = std::fs::read_to_string(checks.project.root.join("test/Splitter.bellwether.t.sol")).unwrap();
     let names: Vec<_> = text.split("function test_").skip(1).map(|it| it.split('(').next().unwrap()).collect();
-    assert_eq!(names, ["share_doesNotPanic", "left_doesNotPanic", "left_doesNotPanic_2"]);
+    assert_eq!(names, ["share_doesNotPanic", "left_doesNotPanic"]);
 }
 
 #[test]

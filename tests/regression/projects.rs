@@ -45,12 +45,7 @@ fn ether_in_a_foundry_project() {
                 vault.requestWithdrawal(1);
 
                 vm.prank(bob);
-                try vault.skim() {}
-                catch Panic(uint256 code) {
-                    require(code != 0x01, "assertion can fail");
-                } catch {
-                    // Reverting is a valid fix.
-                }
+                vault.skim();
             }
         }
 
@@ -81,7 +76,7 @@ fn time_constructor_arguments_and_forge_std() {
         // SPDX-License-Identifier: UNLICENSED
         pragma solidity ^0.8.20;
 
-        import {Test, stdError} from "forge-std/Test.sol";
+        import {Test} from "forge-std/Test.sol";
         import {Auction} from "../src/Auction.sol";
 
         contract AuctionRegressionTest is Test {
@@ -104,10 +99,7 @@ fn time_constructor_arguments_and_forge_std() {
                 auction.reclaim();
 
                 vm.prank(bob);
-                try auction.settle() {}
-                catch (bytes memory reason) {
-                    assertNotEq(reason, stdError.assertionError, "assertion can fail");
-                }
+                auction.settle();
             }
         }
 
@@ -171,5 +163,5 @@ fn contracts_of_one_name_have_files_of_their_own() {
     let elsewhere = pots.project.root.join("Mine.t.sol");
     let test = regression_test_at(&elsewhere, &findings[0], &pots.project, None).unwrap();
     assert_eq!(test.path, elsewhere);
-    assert!(matches!(test.change, TestChange::Create(text) if text.contains("from \"./src/a/Pot.sol\"")));
+    std::assert_matches!(test.change, TestChange::Create(text) if text.contains("from \"./src/a/Pot.sol\""));
 }

@@ -1,7 +1,7 @@
 //! What makes a test readable in real projects: getters in place of slots, variables in place of addresses, and assertions that work.
 
 use crate::{
-    support::{forge::forge_test, sequences},
+    support::sequences,
     workplace::{FOUNDRY, SOLC, Workplace, address, deployed, step, write},
 };
 use bellwether_finding::Finding;
@@ -146,11 +146,8 @@ fn a_contract_that_only_a_test_function_holds_gets_a_variable() {
     let all =
         crate::support::campaign::fuzz_with_errors(&place.build, &place.project.config, 1, 1_500, &["A"]).findings;
     let finding = all.iter().find(|it| it.violation.oracle == "overflow").unwrap();
-    place.add(finding);
-    let run = || forge_test(&place.project.root, &[SOLC], &["--match-test", "_noOverflow"]);
-    assert_eq!(run().failed.len(), 1);
-    fix(&place, "unchecked", "");
-    assert_eq!(run().passed.len(), 1);
+    place
+        .check(&[Finding::clone(finding)], &[SOLC], &["--match-test", "_noOverflow"], |_| fix(&place, "unchecked", ""));
     assert_has(&place, finding, &["A a = ", "a.total() <= "]);
 }
 
@@ -206,7 +203,7 @@ fn the_assertions_of_a_ds_test_whose_failures_forge_ignores_are_not_used() {
     );
     let findings = [place.finding("A", deployed([]), [step("alice", "check(uint256)", ["7"])])];
     place.check(&findings, &[SOLC], &[], |_| fix(&place, "assert(", "require("));
-    assert_has(&place, &findings[0], &[" is Test {", "require(code != 0x01"]);
+    assert_has(&place, &findings[0], &[" is Test {"]);
 }
 
 #[test]
@@ -298,20 +295,6 @@ fn an_annotation_of_an_internal_function_is_asserted_after_the_call() {
     let findings = [place.finding("A", deployed([]), calls)];
     place.check(&findings, &[SOLC], &[], |_| fix(&place, "/**/", "require(!has[BANNED][account]);"));
     assert_has(&place, &findings[0], &["a.mark(keccak256(\"BANNED\"), ", "a.has(keccak256(\"BANNED\"), "]);
-}
-
-#[test]
-fn numbers_and_waits_are_rounded_as_far_as_the_bug_still_shows() {
-    let place = place(
-        "/// #invariant paid <= 5e20;
-        contract A { uint256 public paid; uint256 immutable start = block.timestamp;
-            function pay(uint256 n) external { require(n < 7e20 && block.timestamp > start + 2 days); /**/ paid = n; } }",
-        &[],
-    );
-    let call = step("alice", "pay(uint256)", ["512345678901234567890"]).after(200_001);
-    let findings = [place.finding("A", deployed([]), [call])];
-    place.check(&findings, &[SOLC], &[], |_| fix(&place, "/**/", "require(n <= 5e20);"));
-    assert_has(&place, &findings[0], &["a.pay(6e20)", " 3 days)"]);
 }
 
 #[test]

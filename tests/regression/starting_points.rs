@@ -162,6 +162,6 @@ contract Deploy {
     ]);
     let found = assertions(&place, "Gate");
     let messages = Vec::from_iter(found.iter().map(|it| it.message.as_str()));
-    assert!(matches!(messages[..], [only] if only.ends_with("Deploy.run(), open(), pass()")), "{messages:?}");
+    std::assert_matches!(messages[..], [only] if only.ends_with("Deploy.run(), open(), pass()"));
     red_then_green(&place, &found[0], ("src/Gate.sol", source));
 }

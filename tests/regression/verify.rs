@@ -1,7 +1,7 @@
 //! A generated test is compiled and run before it is written.
 
 use crate::workplace::{FOUNDRY, SOLC, Workplace, address, deployed, require_instead, step, write};
-use bellwether_testgen::{TestFiles, Verified, VerifyError, regression_path, regression_test};
+use bellwether_testgen::{Subject, TestFiles, Verified, VerifyError, regression_path, regression_test};
 
 const SOURCE: &str = "pragma solidity ^0.8.20;
 contract Book {
@@ -26,7 +26,7 @@ fn only_a_test_that_fails_for_the_finding_is_accepted() {
         write(&path, source);
         test.verify(&finding, &book.project, None, &mut book.compiler())
     };
-    assert_eq!(verify(&SOURCE.replace("assert(", "require(")), Err(VerifyError::Green));
+    assert_eq!(verify(&SOURCE.replace("count == 0", "count < 2")), Err(VerifyError::Green));
     let closed = verify(&SOURCE.replace("count +=", "require(count > 0, \"closed\"); count +="));
     assert_eq!(closed, Err(VerifyError::OtherFailure("revert \"closed\"".to_owned())));
     assert!(matches!(verify(&SOURCE.replace("Book", "Other")), Err(VerifyError::Compile(_))));
@@ -84,7 +84,7 @@ fn each_plainer_draft_shows_the_bug_too() {
     let finding = book.finding("Book", deployed([]), [place, step("alice", "close()", [])]);
     let files =
         TestFiles::read(&regression_path(&finding, &book.project), &book.project, |_| Ok::<_, ()>(None)).unwrap();
-    let drafts = files.drafts(&finding, &book.project).unwrap();
+    let drafts = files.drafts(&Subject::plain(&finding), &book.project).unwrap();
     let has = |code: &str| Vec::from_iter(drafts.iter().map(|it| it.changes[0].after.contains(code)));
     assert_eq!(has("vm.warp("), [false, true, true]);
     assert_eq!(
@@ -92,7 +92,7 @@ fn each_plainer_draft_shows_the_bug_too() {
         [false, false, true]
     );
     for draft in drafts {
-        let verified = files.verified(vec![draft], &finding, &book.project, &mut book.compiler());
+        let verified = files.verified(vec![draft], &Subject::plain(&finding), &book.project, &mut book.compiler());
         assert_eq!(verified.unwrap().1, Verified::Red);
     }
 }

@@ -15,7 +15,7 @@ use bellwether_source::{
     compile::{Build, Compiler, Severity},
     project::{Level, Project},
 };
-use bellwether_testgen::{TestFiles, Verified, regression_path};
+use bellwether_testgen::{Finished, Subject, TestFiles, Verified, finish, regression_path};
 use bellwether_world::{harness::Harness, input::Sequence, world::World};
 use serde_json::{Value, json};
 use std::{path::Path, sync::Arc};
@@ -169,16 +169,17 @@ impl Workplace {
     pub fn add_to(&self, path: &Path, finding: &Finding) -> (String, String) {
         let files =
             || TestFiles::read(path, &self.project, |path| Ok::<_, ()>(std::fs::read_to_string(path).ok())).unwrap();
-        let test = files().drafts(finding, &self.project).unwrap().remove(0);
+        let subject = &Subject::plain(finding);
+        let test = files().drafts(subject, &self.project).unwrap().remove(0);
         let text = &test.changes.first().expect("the test is new").after;
-        match files().verified(vec![test.clone()], finding, &self.project, &mut self.compiler()) {
-            Ok((_, Verified::Red)) => {}
+        match files().verified(vec![test.clone()], subject, &self.project, &mut self.compiler()) {
+            Ok((_, Verified::Red | Verified::RedAtTheseAddresses)) => {}
             Ok((_, Verified::NotRun(why))) if why.contains("StateDiff") => {}
             other => panic!("{:?}\n{text}", other.map(|it| it.1)),
         }
         assert_eq!(test.changes[0].path, path);
         test.changes.iter().for_each(|change| write(&change.path, &change.after));
-        let again = files().drafts(finding, &self.project).unwrap().remove(0);
+        let again = files().drafts(subject, &self.project).unwrap().remove(0);
         assert_eq!((again.changes, &again.name), (Vec::new(), &test.name));
         let is_ours = test.changes[0].before.is_none() || path.to_string_lossy().contains(".bellwether.");
         if is_ours {
@@ -186,42 +187,55 @@ impl Workplace {
             assert_eq!(unformatted_lines(path, &sources), [""; 0], "{text}");
         }
         let (head, body) = text.split_once(&format!(" {}(", test.name)).unwrap();
+        let own = body.split("\n    }\n").next().unwrap();
+        assert!(!own.contains("try ") && !own.contains(" return;"), "{text}");
         let contract = head.rsplit_once("\ncontract ").unwrap().1.split(' ').next().unwrap();
-        let message = match body.split("\n    }\n").next().unwrap() {
+        let label = finding.proof.annotation().and_then(|broken| broken.written(&finding.harness)?.message.as_deref());
+        let message = match own {
             body if body.contains(&finding.what) => finding.what.clone(),
             body if body.contains("\"expected ") => {
                 format!("expected {}", body.split("\"expected ").nth(1).unwrap().split('"').next().unwrap())
             }
+            body if label.is_some_and(|label| body.contains(&format!("{label:?})"))) => label.unwrap().to_owned(),
             body if body.contains("expectRevert") => "next call did not revert as expected".to_owned(),
             _ => forge_reason(finding),
         };
         (format!("{contract}::{}", test.name), message)
     }
 
-    /// Writes all tests and checks that they fail, then applies `fix` and checks that they pass.
+    /// Writes all tests and checks that they fail. Then applies `fix`, finishes them, and checks that they pass.
     pub fn check(&self, findings: &[Finding], solc: &[&str], options: &[&str], fix: impl Fn(&Path)) {
-        self.check_rejecting(findings, (solc, options), None, fix);
-    }
-
-    /// The same for a fix that makes preparing calls revert with this reason: their tests then fail with it.
-    pub fn check_rejecting(
-        &self,
-        findings: &[Finding],
-        (solc, options): (&[&str], &[&str]),
-        rejection: Option<&str>,
-        fix: impl Fn(&Path),
-    ) {
-        let mut expected = Vec::from_iter(findings.iter().map(|finding| self.add(finding)));
+        let written = Vec::from_iter(findings.iter().map(|finding| self.add(finding)));
+        let mut expected = written.clone();
         expected.sort();
         assert_red(&forge_test(&self.project.root, solc, options), &expected);
         fix(&self.project.root);
-        let green = forge_test(&self.project.root, solc, options);
-        assert!(green.failed.iter().all(|(_, reason)| Some(reason.as_str()) == rejection), "{}", green.output);
-        let passing = expected
-            .into_iter()
-            .map(|(name, _)| name)
-            .filter(|name| green.failed.iter().all(|(failed, _)| failed != name));
-        assert_eq!(green.passed, passing.collect::<Vec<_>>(), "{}", green.output);
+        let mut green = forge_test(&self.project.root, solc, options);
+        if !green.failed.is_empty() {
+            let paths = findings.iter().map(|finding| regression_path(finding, &self.project));
+            let drafts = Vec::from_iter(paths.map(|path| (std::fs::read_to_string(&path).unwrap(), path)));
+            for (finding, (name, _)) in findings.iter().zip(&written) {
+                if green.failed.iter().any(|(failed, _)| failed == name) {
+                    self.finish(&finding.harness.compiled().name, &regression_path(finding, &self.project), name);
+                }
+            }
+            green = forge_test(&self.project.root, solc, options);
+            // Callers read the tests as they were first written.
+            drafts.iter().for_each(|(text, path)| write(path, text));
+        }
+        assert_eq!(green.passed, Vec::from_iter(expected.into_iter().map(|(name, _)| name)), "{}", green.output);
+    }
+
+    /// Pins what the current code does in a test of a contract.
+    pub fn finish(&self, contract: &str, path: &Path, name: &str) {
+        let build = Arc::new(self.compiler().build(&self.project));
+        let contract = build.find_contract("", contract).unwrap();
+        let world = Harness::new(build.clone(), Arc::new(Programs::of(&build)), contract).unwrap();
+        let (text, name) = (std::fs::read_to_string(path).unwrap(), name.rsplit("::").next().unwrap());
+        match finish(&world, (path, &text), name, &self.project, &mut self.compiler()) {
+            Ok(Finished::Pinned { text, .. }) => write(path, &text),
+            other => panic!("{name}: {other:?}\n{text}"),
+        }
     }
 }
 
@@ -230,7 +244,9 @@ pub fn assert_red(red: &ForgeOutcome, expected: &[(String, String)]) {
     assert_eq!((red.failed.len(), red.passed.len()), (expected.len(), 0), "{expected:?}\n{}", red.output);
     for ((failed, reason), (name, message)) in red.failed.iter().zip(expected) {
         // forge-std appends the compared values to the message.
-        let has_message = reason == message || reason.starts_with(&format!("{message}: "));
+        let has_message = reason == message
+            || message.starts_with("(0x") && reason.ends_with(message)
+            || reason.starts_with(&format!("{message}: "));
         assert!(failed == name && has_message, "{expected:?}\n{}", red.output);
     }
     let complaint = red.output.lines().find(|line| line.contains("--> ") && line.contains(".bellwether.t.sol"));
@@ -245,11 +261,12 @@ fn forge_reason(finding: &Finding) -> String {
     match &last.unwrap()[..] {
         [0x4e, 0x48, 0x7b, 0x71, .., 0x01] => "panic: assertion failed (0x01)".to_owned(),
         [0x4e, 0x48, 0x7b, 0x71, .., 0x11] => "panic: arithmetic underflow or overflow (0x11)".to_owned(),
+        [0x4e, 0x48, 0x7b, 0x71, .., code] => format!("({code:#04x})"),
         [0x08, 0xc3, 0x79, 0xa0, data @ ..] => {
             DynSolType::String.abi_decode(data).unwrap().as_str().unwrap().to_owned()
         }
         [] => "EvmError: Revert".to_owned(),
-        other => format!("revert data that this function does not decode: {other:02x?}"),
+        selector => format!("{}()", harness.build.error_name(selector.try_into().unwrap()).unwrap()),
     }
 }
 

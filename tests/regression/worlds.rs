@@ -2,7 +2,7 @@
 
 use crate::{
     support::counterexamples::replay,
-    workplace::{SOLC, Step, Workplace, address, step, take_twin, write},
+    workplace::{FOUNDRY, SOLC, Step, Workplace, address, step, take_twin, write},
 };
 use bellwether_finding::Finding;
 use bellwether_world::{
@@ -66,12 +66,7 @@ fn a_dependency_at_a_hard_coded_address() {
     let function = text.split("function test_").nth(1).unwrap();
     expect![[r#"
         check_doesNotPanic() public view {
-                try c.check() {}
-                catch Panic(uint256 code) {
-                    require(code != 0x01, "assertion can fail");
-                } catch {
-                    // Reverting is a valid fix.
-                }
+                c.check();
             }
 
             // Runs creation code at a given address.
@@ -103,8 +98,7 @@ fn check_what_is_found(name: &str, contract: &str) {
     let found = replay(name, &system.build, &system.project.config, 500).findings;
     let found = found.iter().find(|finding| finding.violation.oracle == "assertion" && finding.contract == contract);
     let found = Finding::clone(found.expect("its recorded counterexample shows it"));
-    let rejection = (name == "lending").then_some("LendingMarket: not enough collateral");
-    system.check_rejecting(&[found], (&[SOLC], &[]), rejection, |root| take_twin(&root.join("src"), contract));
+    system.check(&[found], &[SOLC], &[], |root| take_twin(&root.join("src"), contract));
 }
 
 #[test]
@@ -225,4 +219,56 @@ fn a_dependency_gets_distinct_instances_for_types_that_overlap() {
         "constructor(Coin one, ICoin other) { require(address(one) != address(other) && one.tag() == other.tag()); }
         function bump() external { count += 1; }",
     );
+}
+
+#[test]
+fn tests_of_a_batch_a_crowd_an_unusual_token_and_the_gas_cap() {
+    const SOURCE: &str = "// SPDX-License-Identifier: MIT
+pragma solidity ^0.8.28;
+interface IERC20 {
+    function transfer(address, uint256) external returns (bool);
+    function transferFrom(address, address, uint256) external returns (bool);
+}
+contract Till {
+    bool transient isFree;
+    function tryOut() external { isFree = true; }
+    function buy() external view { assert(!isFree); }
+}
+contract Club {
+    uint256 size;
+    mapping(address => bool) has;
+    function join() external payable { require(!has[msg.sender] && msg.value == 1); has[msg.sender] = true; size++; }
+    function draw() external view { assert(size != 7); }
+}
+contract Depot {
+    IERC20 token;
+    uint256 left;
+    constructor(IERC20 token_) { token = token_; }
+    function put() external {
+        (bool ok,) = address(token).call(abi.encodeCall(token.transferFrom, (msg.sender, address(this), 1)));
+        require(ok && address(token).code.length > 0);
+        left++;
+    }
+    /// #succeeds_if left > 0;
+    function take() external { left--; token.transfer(msg.sender, 1); }
+}
+contract Filler {
+    uint256[] items;
+    /// #succeeds_if true;
+    function fill() external { for (uint256 i; i < 1400; i++) items.push(1); }
+}
+";
+    let place = Workplace::of_files([FOUNDRY, ("src/All.sol", SOURCE)]);
+    let found = |contract| place.first_found(contract, |finding| finding.level.is_serious()).expect(contract);
+    place.check(&["Till", "Club", "Depot", "Filler"].map(found), &[SOLC], &[], |root| {
+        let fixed = SOURCE
+            .replace("isFree = true;", "")
+            .replace("size != 7", "size < 1000")
+            .replace(
+                "token.transfer(msg.sender, 1);",
+                "(bool ok,) = address(token).call(abi.encodeCall(token.transfer, (msg.sender, 1))); require(ok);",
+            )
+            .replace("1400", "14");
+        write(&root.join("src/All.sol"), &fixed);
+    });
 }

@@ -10,7 +10,7 @@ fn run(folder: &str, program: &str, arguments: &[&str]) {
         .env("BELLWETHER_TEST_PACKAGES", tools::packages())
         .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(folder))
         .output()
-        .unwrap_or_else(|error| panic!("{program} cannot be started ({error}): install Node 20 or newer"));
+        .unwrap_or_else(|error| panic!("{program} cannot be started ({error}): install Node 26 or newer"));
     assert!(
         output.status.success(),
         "{program} {arguments:?} in {folder}\n{}\n{}",

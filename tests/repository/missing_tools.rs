@@ -4,7 +4,7 @@
 
 use std::{fs, os::unix::fs::PermissionsExt, process::Command};
 
-const NODE: (&str, &str) = ("node", "echo v20.1.0");
+const NODE: (&str, &str) = ("node", "echo v26.1.0");
 const GIT: (&str, &str) = ("git", "");
 
 /// Runs several tests with an empty cache and only these shell scripts on PATH.
@@ -26,8 +26,8 @@ fn check(programs: &[(&str, &str)], cause: &str, remedy: &str) {
 
 #[test]
 fn a_missing_tool_is_reported_once_with_its_remedy() {
-    check(&[GIT], "`node` cannot be started", "Install Node 20");
-    check(&[GIT, ("node", "echo v18.19.0")], "`node` is v18.19.0", "Install Node 20");
+    check(&[GIT], "`node` cannot be started", "Install Node 26");
+    check(&[GIT, ("node", "echo v18.19.0")], "`node` is v18.19.0", "Install Node 26");
     check(&[NODE], "`git` cannot be started", "Install git");
     check(&[NODE, GIT], "`npm` cannot be started", "with npm");
 }

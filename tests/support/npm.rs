@@ -4,16 +4,16 @@ use super::{
     cache::{cache, lock},
     tools::{NPM, run},
 };
-use std::{ffi::OsStr, path::PathBuf, process::Command};
+use std::{path::PathBuf, process::Command};
 
 /// The folder of a package such as `solady@0.1.26`. Fetched the first time.
 pub fn package(pin: &str) -> PathBuf {
     let at = pin.rfind('@').filter(|at| *at > 0).unwrap();
-    packages(&[pin], &std::env::var_os("PATH").unwrap()).join(&pin[..at])
+    packages(&[pin]).join(&pin[..at])
 }
 
-/// A `node_modules` with all these packages, installed by the npm on `path`. It is cached under the first one's name.
-pub fn packages(pins: &[&str], path: &OsStr) -> PathBuf {
+/// A `node_modules` with all these packages. It is cached under the first one's name.
+pub fn packages(pins: &[&str]) -> PathBuf {
     let folder = cache().join("npm").join(pins[0].trim_start_matches('@').replace(['/', '@'], "-"));
     let _lock = lock("npm");
     if !folder.is_dir() {
@@ -24,7 +24,6 @@ pub fn packages(pins: &[&str], path: &OsStr) -> PathBuf {
         npm.args(["install", "--ignore-scripts", "--no-audit", "--no-fund", "--no-save", "--legacy-peer-deps"])
             .arg("--loglevel=error")
             .args(pins)
-            .env("PATH", path)
             .current_dir(staging.path());
         run(&mut npm, "Install npm, and check the network.").unwrap();
         std::fs::rename(staging.keep(), &folder).unwrap();

@@ -161,7 +161,15 @@ impl Ready {
 }
 
 pub fn call(state: &Snapshot, target: CallTarget) -> Call {
-    Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment: state.moment(), gas_limit: None, scripted: None }
+    Call {
+        sender: DEFAULT_SENDER,
+        target,
+        value: U256::ZERO,
+        moment: state.moment(),
+        gas_limit: None,
+        is_batched: false,
+        scripted: None,
+    }
 }
 
 pub fn function(signature: &str) -> CallTarget {

@@ -15,7 +15,7 @@ use std::{
 pub const NPM: &str = if cfg!(windows) { "npm.cmd" } else { "npm" };
 const MANIFEST: &str = include_str!("../tools/package.json");
 const LOCK_FILE: &str = include_str!("../tools/package-lock.json");
-const OLDEST_NODE: u32 = 20;
+const OLDEST_NODE: u32 = 26;
 
 /// Checks the tools and installs the packages, once for each process.
 pub fn require() {

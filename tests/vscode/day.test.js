@@ -136,15 +136,25 @@ step("the hover tells the story, and nothing twice", async () => {
   await editor.page.keyboard.press("Control+B");
   await editor.page.locator("#workbench\\.parts\\.sidebar").waitFor({ state: "hidden" });
   const story = await editor.hover(/Found after/, "3-hover");
-  for (const part of ["assertion can fail", "bellwetherassertion", "new Vault(", "deposit{value: ", "requestWithdrawal(", "skim() → panic 0x01", "totalQueued: 0 → ", "Found after "]) {
+  for (const part of ["assertion can fail", "bellwetherassertion", "deposit{value: ", "skim() → panic 0x01", "totalQueued became ", "Found after "]) {
     assert.ok(story.includes(part), `no ${JSON.stringify(part)} in\n${story}`);
   }
-  for (const part of ["assertion can fail", "new Vault(", "skim() → panic 0x01"]) {
+  for (const part of ["assertion can fail", "skim() → panic 0x01"]) {
     assert.equal(story.split(part).length, 2, `${JSON.stringify(part)} once in\n${story}`);
   }
   // The name of the oracle leads to its page.
   const page = await editor.page.locator(".monaco-hover a.code-link").first().getAttribute("href");
   assert.match(page, /\/docs\/oracles\/assertion\.md$/);
+});
+
+step("the status item opens the overview, which has the failure and the next step", async () => {
+  await editor.page.keyboard.press("Escape");
+  await editor.status.click();
+  for (const text of ["assertion can fail", "Write a regression test for the first failure"]) {
+    await editor.page.locator(".part.panel .monaco-list-row", { hasText: text }).first().waitFor();
+  }
+  await editor.picture("3-overview");
+  await editor.hidePanel();
 });
 
 step("coverage stands beside the lines, and in the view for it", async () => {
@@ -210,7 +220,9 @@ step("the light bulb writes a regression test and opens it", async () => {
   );
   await editor.tab("Vault.bellwether.t.sol", ".active").waitFor();
   await editor.lens("Run with forge").waitFor();
+  await editor.toast.filter({ hasText: "fails until the bug is fixed" }).getByText("Run it").waitFor();
   await editor.picture("5-test");
+  await editor.command("Notifications: Clear All Notifications");
 });
 
 step("the new test is live in the Testing view and in the status bar", async () => {
@@ -228,14 +240,14 @@ step("running the one test shows its trace", async () => {
   await editor.goToEndOf(lines.findIndex((line) => line.includes("function test_skim_doesNotPanic")) + 1);
   await editor.command("Test: Run Test at Cursor");
   await editor.command("Test: Show Output");
-  await editor.page.locator(".xterm-rows", { hasText: "skim() → panic 0x01" }).first().waitFor();
+  await editor.page.locator(".xterm-rows", { hasText: "It ends with panic 0x01" }).first().waitFor();
   await editor.picture("5-test-output");
   await editor.hidePanel();
 });
 
 step("forge runs the test in a terminal, and it fails", async () => {
   await editor.lens("Run with forge").click();
-  await editor.terminalSays(/\[FAIL: assertion can fail\] test_skim_doesNotPanic[^]* 1 failing tests, 0 tests succeeded/);
+  await editor.terminalSays(/\[FAIL: panic: assertion failed \(0x01\)\] test_skim_doesNotPanic[^]* 1 failing tests, 0 tests succeeded/);
   await editor.picture("5-test-red");
   await editor.hidePanel();
   await editor.tab("Vault.sol").click();
@@ -374,7 +386,7 @@ step("the walkthrough shows each step with its picture", async () => {
   for (const { id, title, media } of steps) {
     await editor.walkthroughStep(title, media.image);
     if (media.markdown !== undefined) {
-      await editor.heading("Install the Bellwether server").waitFor();
+      await editor.heading(title).waitFor();
     }
     await editor.picture(`12-walkthrough-${id}`);
   }

@@ -186,10 +186,11 @@ class Editor {
     );
   }
 
-  /** Opens the menu at the status item, and takes the entry with this title. */
+  /** Opens the menu, and takes the entry with this title. */
   async menu(title, picture) {
     await this.insist(async (limit) => {
-      await this.status.click(limit);
+      await this.ask("F1", ">Bellwether: Show Menu", limit);
+      await this.choice("Show Menu").click(limit);
       await this.choice(title).waitFor(limit);
       if (picture !== undefined) {
         await this.picture(picture);
@@ -260,7 +261,7 @@ class Editor {
     }
   }
 
-  /** Clicks the light bulb, and takes the action with this title. */
+  /** Opens the light bulb, and takes the action with this title. */
   async lightBulb(title) {
     const { page } = this;
     const bulb = page.locator(".editor-instance [class*='codicon-gutter-lightbulb']:visible, .editor-instance .lightBulbWidget:visible").first();
@@ -270,7 +271,9 @@ class Editor {
     // A key is pressed when the one before has moved the focus: two at once would go past the action.
     const isFocused = () => focused.waitFor({ timeout: 1_000 }).then(() => true, () => false);
     await this.insist(async (limit) => {
-      await bulb.click(limit);
+      await bulb.waitFor(limit);
+      // The margin may cover the bulb, so that a click misses it.
+      await page.keyboard.press("Control+.");
       await action.waitFor(limit);
       for (let moves = await rows.count(); moves > 0 && !(await isFocused()); moves--) {
         await page.keyboard.press("ArrowDown");

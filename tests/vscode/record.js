@@ -137,19 +137,6 @@ async function openHover() {
   await editor.page.waitForTimeout(500);
 }
 
-/** A picture of the menu. It takes a share of the window's height, and so needs a higher window. */
-async function menu() {
-  const { page } = editor;
-  await page.setViewportSize({ ...SCREEN.viewport, height: 900 });
-  await editor.status.click();
-  await editor.choice("Clear Findings").waitFor();
-  const png = await page.screenshot({ clip: { x: 0, y: 0, ...SCREEN.viewport } });
-  await page.keyboard.press("Escape");
-  await page.setViewportSize(SCREEN.viewport);
-  await page.waitForTimeout(500);
-  return png;
-}
-
 /** Runs the test, waits for the `end` of its output, and scrolls back to its result. */
 async function runWithForge(end) {
   const { page } = editor;
@@ -185,7 +172,6 @@ async function record() {
   images.finding = await frame(5_000);
   await page.mouse.move(...AWAY);
 
-  images.menu = await menu();
   await page.keyboard.press("Control+1");
   await page.keyboard.press("Home");
   // VS Code asks for the actions again, and those of a menu that opens before then no longer run.

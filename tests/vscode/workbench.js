@@ -12,6 +12,8 @@ const { VARIABLE } = require("./processes");
 
 const CODE_SERVER = "4.100.3";
 const PLAYWRIGHT = "1.65.1";
+// With the release that VS Code pins, unpacking a .vsix never ends on Node 26.
+const YAUZL = "3.4.0";
 
 const QUIET = ["--no-audit", "--no-fund", "--loglevel=error"];
 const EXTENSION = path.join(__dirname, "../../vscode-extension");
@@ -48,13 +50,13 @@ function settings(cache) {
 
 /** code-server, and playwright-core to drive a browser with. */
 function tools(ripgrep) {
-  const folder = provide(`vscode-${CODE_SERVER}-${PLAYWRIGHT}-terminals`, (staging) => {
+  const folder = provide(`vscode-${CODE_SERVER}-${PLAYWRIGHT}-${YAUZL}`, (staging) => {
     const remedy = "npm must be able to fetch packages, and node-gyp needs a C++ compiler, make and Python 3.";
     fs.writeFileSync(path.join(staging, "package.json"), '{"private":true}');
     const packages = [`code-server@${CODE_SERVER}`, `playwright-core@${PLAYWRIGHT}`];
     run("npm", ["install", "--ignore-scripts", ...QUIET, ...packages], { cwd: staging, remedy });
     const server = serverFolder(staging);
-    run("npm", ["install", "--omit=dev", "--ignore-scripts", ...QUIET], { cwd: server, remedy });
+    run("npm", ["install", "--omit=dev", "--ignore-scripts", ...QUIET, `yauzl@${YAUZL}`], { cwd: server, remedy });
     // Logs, and with them output channels, are written by a native module; another ends the extension host with its parent.
     run("npm", ["rebuild", "--foreground-scripts", ...QUIET, "@vscode/spdlog", "native-watchdog"], { cwd: server, remedy });
     // A third opens terminals. It is built without its own scripts, which fetch another node-gyp than npm's to describe the build for clangd.

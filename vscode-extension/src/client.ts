@@ -3,7 +3,9 @@
 
 import { homedir } from "node:os";
 import { commands, env, window, workspace, type DebugConfiguration, type Uri } from "vscode";
+import type { Command } from "vscode-languageclient";
 import { BackOff } from "./backoff";
+import type { Row } from "./overview";
 import { findServer, isExecutableFile, type Lookup } from "./server";
 import type { ServerCommand } from "./commands";
 import type { FileCoverage } from "./coverage";
@@ -63,6 +65,16 @@ export class Client {
   /** The coverage of all files; none without a server. */
   async coverage(): Promise<FileCoverage[]> {
     return (await this.#session?.coverage()) ?? [];
+  }
+
+  /** The rows of the overview; none without a server. */
+  async overview(): Promise<Row[]> {
+    return (await this.#session?.overview()) ?? [];
+  }
+
+  /** Has the server carry out a command of the overview, if there is one. */
+  async run(command: Command): Promise<void> {
+    await this.#session?.run(command);
   }
 
   /** Runs one test; undefined without a server. */

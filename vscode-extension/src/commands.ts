@@ -7,6 +7,7 @@ export const SERVER_COMMANDS = ["bellwether.pause", "bellwether.resume", "bellwe
 /** All that the palette offers, in the order of the menu: the likeliest first. The extension registers each once and for good, so that one
  * without a server says so. */
 export const COMMANDS = [
+  "bellwether.showOverview",
   "bellwether.start",
   "bellwether.pause",
   "bellwether.resume",

@@ -8,7 +8,7 @@ export const DEBUG_COMMAND = "bellwether.debug";
 const TYPE = "bellwether";
 
 /** The id of what is debugged. */
-export type DebugTarget = { finding: string } | { test: string };
+export type DebugTarget = { finding: string } | { test: string } | { fact: string };
 
 export interface DebugSource {
   /** The server's executable. Throws if there is none. */

@@ -10,6 +10,7 @@ import { registerDebugger } from "./debug";
 import { findingCommands } from "./findings";
 import { describe } from "./generated";
 import { showMenu, type Declared } from "./menu";
+import { OverviewView } from "./overviewView";
 import { regressionTestLenses, RUN_COMMAND, runRegressionTest } from "./regressionTests";
 import { declaredKeys, SECTION } from "./settings";
 import { isRunning, show } from "./status";
@@ -30,6 +31,7 @@ export async function activate(context: ExtensionContext): Promise<void> {
     () => started.coverage(),
     (id) => started.runTest(id),
   );
+  const overview: OverviewView = new OverviewView({ overview: () => started.overview(), run: (command) => started.run(command) });
   const started: Client = new Client({
     extensionFolder: context.extensionPath,
     settingKeys: declaredKeys(manifest),
@@ -37,6 +39,7 @@ export async function activate(context: ExtensionContext): Promise<void> {
     trace: trace.channel,
     show: (status) => {
       item.update(status);
+      overview.refresh();
       situation.status = status;
       situation.paused &&= isRunning(status);
       if (!isRunning(status)) {
@@ -50,6 +53,7 @@ export async function activate(context: ExtensionContext): Promise<void> {
   client = started;
 
   const own: Record<Exclude<Command, ServerCommand>, () => unknown> = {
+    "bellwether.showOverview": () => overview.show(),
     "bellwether.start": () => started.start(),
     "bellwether.stop": () => started.stop(),
     "bellwether.restart": () => started.restart(),
@@ -86,6 +90,7 @@ export async function activate(context: ExtensionContext): Promise<void> {
     item,
     gutter,
     view,
+    overview,
     ...COMMANDS.map((name) => commands.registerCommand(name, () => carryOut(name))),
     commands.registerCommand(RUN_COMMAND, runRegressionTest),
     regressionTestLenses(),

@@ -93,6 +93,6 @@ export function executableName(program: string, platform: NodeJS.Platform): stri
   return platform === "win32" ? `${program}.exe` : program;
 }
 
-function pathsOf(platform: NodeJS.Platform): path.PlatformPath {
+function pathsOf(platform: NodeJS.Platform): typeof path {
   return platform === "win32" ? path.win32 : path.posix;
 }

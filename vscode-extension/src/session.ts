@@ -30,6 +30,7 @@ import type { DebugTarget } from "./debug";
 import { FINDING, parseTrace, TRACE, type Trace } from "./findingRequests";
 import type { Outcome } from "./generated";
 import { parseLogLine } from "./log";
+import { OVERVIEW, parseOverview, type Row } from "./overview";
 import { serverEnvironment } from "./server";
 import { chosenSettings, isOurs, SECTION, settingsAt, type Settings } from "./settings";
 import { parseServerStatus, STATUS_NOTIFICATION, type ServerStatus, type Status } from "./status";
@@ -46,7 +47,17 @@ const ACTIVE_EDITOR_NOTIFICATION = "bellwether/activeEditor";
 const DEBUG_CONFIGURATION = "bellwether/debugConfiguration";
 
 /** What this client can do, and prefers. */
-const CLIENT_OPTIONS = { diagnosticsInHover: true, findingCommands: true, debugCommand: true, liveTests: true, calmByDefault: true };
+const CLIENT_OPTIONS = {
+  diagnosticsInHover: true,
+  findingCommands: true,
+  debugCommand: true,
+  commandLinks: true,
+  liveTests: true,
+  calmByDefault: true,
+};
+
+/** The only commands that a link in a hover may run. Both take an id that the server has made. */
+const LINKED_COMMANDS = ["bellwether.debug", "bellwether.keepFact"];
 
 /** The code action that writes the regression test of a finding. */
 const GENERATE_TEST = "Generate regression test";
@@ -184,6 +195,15 @@ export class Session {
   async coverage(): Promise<FileCoverage[]> {
     const files: unknown = await this.#client.sendRequest(COVERAGE, {});
     return Array.isArray(files) ? files.map(parseFileCoverage).filter((file) => file !== undefined) : [];
+  }
+
+  async overview(): Promise<Row[]> {
+    return parseOverview(await this.#client.sendRequest(OVERVIEW, {}));
+  }
+
+  /** Has the server carry out a command of the overview. */
+  async run({ command, arguments: args = [] }: Command): Promise<void> {
+    await this.#client.sendRequest(ExecuteCommandRequest.type, { command, arguments: args });
   }
 
   /** Runs one test; undefined if the server answers something else. */
@@ -333,6 +353,7 @@ export class Session {
         },
         resolveCodeAction: async (action, token, next) => this.#withBoundCommand((await next(action, token)) ?? action),
       },
+      markdown: { isTrusted: { enabledCommands: LINKED_COMMANDS } },
       outputChannel: output,
       traceOutputChannel: trace,
       revealOutputChannelOn: RevealOutputChannelOn.Never,
@@ -379,6 +400,6 @@ export class Session {
 
 /** The id of the finding that a diagnostic shows; other diagnostics have none. */
 function findingOf(diagnostic: Diagnostic): string | undefined {
-  const data: unknown = "data" in diagnostic ? diagnostic.data : undefined;
+  const data = "data" in diagnostic ? diagnostic.data : undefined;
   return typeof data === "string" ? data : undefined;
 }

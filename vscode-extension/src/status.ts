@@ -25,6 +25,8 @@ export interface ServerStatus {
   notFuzzed?: number;
   executionsPerSecond: number;
   findings: number;
+  /** Those that the Problems view lists, which leaves out hints. */
+  listedFindings?: number;
   /** An older server does not say. */
   hasAcceptedBehaviour?: boolean;
   tests?: TestCounts;
@@ -46,15 +48,12 @@ export interface Shown {
   alarming: boolean;
 }
 
-/** A click opens the menu (menu.ts). */
-const CLICK = "Click to see the commands.";
-
 /** The parameters as a `ServerStatus`, or undefined if they are none: a server of another version must not break the client. */
 export function parseServerStatus(params: unknown): ServerStatus | undefined {
   if (typeof params !== "object" || params === null) {
     return undefined;
   }
-  const { state, contracts, notFuzzed, executionsPerSecond, findings, hasAcceptedBehaviour, tests, targets, message } = params as Record<string, unknown>;
+  const { state, contracts, notFuzzed, executionsPerSecond, findings, listedFindings, hasAcceptedBehaviour, tests, targets, message } = params as Record<string, unknown>;
   const known = STATES.find((name) => name === state);
   if (known === undefined || !isCount(contracts) || !isCount(executionsPerSecond) || !isCount(findings)) {
     return undefined;
@@ -65,6 +64,7 @@ export function parseServerStatus(params: unknown): ServerStatus | undefined {
     executionsPerSecond,
     findings,
     ...(isCount(notFuzzed) ? { notFuzzed } : {}),
+    ...(isCount(listedFindings) ? { listedFindings } : {}),
     ...(typeof hasAcceptedBehaviour === "boolean" ? { hasAcceptedBehaviour } : {}),
     ...(areTestCounts(tests) ? { tests } : {}),
     ...(areTargets(targets) ? { targets } : {}),
@@ -93,7 +93,7 @@ export function show(status: Status): Shown {
   const lines = status.from === "client" ? clientLines(status) : serverLines(status);
   return {
     text: [`bellwether${headline(status)}`, ...(status.from === "server" ? results(status) : [])].join(" · "),
-    tooltip: [...lines, CLICK].join("\n"),
+    tooltip: [...lines, isRunning(status) ? "Click to see the overview." : "Click to see the commands."].join("\n"),
     alarming: ["missing", "restarting", "error"].includes(status.state) || (status.from === "server" && (status.tests?.failed ?? 0) > 0),
   };
 }
@@ -121,13 +121,13 @@ function headline(status: Status): string {
 }
 
 /** `2 findings`, `tests: 13 failed, 40 passed`. */
-function results({ findings, tests }: ServerStatus): string[] {
+function results({ findings, listedFindings = findings, tests }: ServerStatus): string[] {
   const verbs = { failed: "failed", passed: "passed", notRun: "not run", pending: "pending" } as const;
   const counts = Object.entries(verbs).flatMap(([state, verb]) => {
     const count = tests?.[state as keyof typeof verbs] ?? 0;
     return count === 0 ? [] : [`${grouped(count)} ${verb}`];
   });
-  return [...(findings === 0 ? [] : [counted(findings, "finding")]), ...(counts.length === 0 ? [] : [`tests: ${counts.join(", ")}`])];
+  return [...(listedFindings === 0 ? [] : [counted(listedFindings, "finding")]), ...(counts.length === 0 ? [] : [`tests: ${counts.join(", ")}`])];
 }
 
 function clientLines(status: Extract<Status, { from: "client" }>): string[] {
@@ -148,7 +148,7 @@ function clientLines(status: Extract<Status, { from: "client" }>): string[] {
 }
 
 function serverLines(status: ServerStatus): string[] {
-  const lines = [counted(status.findings, "finding")];
+  const lines = [counted(status.listedFindings ?? status.findings, "finding")];
   if (status.state === "fuzzing") {
     lines.unshift(`${grouped(status.executionsPerSecond)} transactions per second`);
   }

@@ -2,8 +2,9 @@
 
 import { StatusBarAlignment, ThemeColor, window, type Disposable } from "vscode";
 import type { Command } from "./commands";
-import { show, type Status } from "./status";
+import { isRunning, show, type Status } from "./status";
 
+const OVERVIEW: Command = "bellwether.showOverview";
 const MENU: Command = "bellwether.showMenu";
 
 export class StatusItem implements Disposable {
@@ -11,13 +12,13 @@ export class StatusItem implements Disposable {
 
   constructor() {
     this.#item.name = "Bellwether";
-    this.#item.command = MENU;
     this.update({ from: "client", state: "stopped" });
     this.#item.show();
   }
 
   update(status: Status): void {
     const { text, tooltip, alarming } = show(status);
+    this.#item.command = isRunning(status) ? OVERVIEW : MENU;
     this.#item.text = text;
     this.#item.tooltip = tooltip;
     this.#item.accessibilityInformation = { label: `${text}, ${tooltip}` };

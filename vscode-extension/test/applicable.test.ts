@@ -12,7 +12,7 @@ function applicable(status: Status, paused = false): Command[] {
   return COMMANDS.filter((command) => whyNot(command, { status, paused }) === undefined);
 }
 
-const always: Command[] = ["bellwether.restart", "bellwether.showMenu", "bellwether.showOutput", "bellwether.toggleTrace", "bellwether.howToInstall"];
+const always: Command[] = ["bellwether.restart", "bellwether.showMenu", "bellwether.showOverview", "bellwether.showOutput", "bellwether.toggleTrace", "bellwether.howToInstall"];
 const running: Command[] = ["bellwether.stop", "bellwether.clear", "bellwether.mutateFile", "bellwether.toggleCoverage", "bellwether.showCoverage"];
 const situations: [string, Status, boolean, Command[]][] = [
   ["fuzzing", fuzzing, false, [...running, "bellwether.pause"]],

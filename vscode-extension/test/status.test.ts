@@ -22,7 +22,7 @@ for (const [changes, text] of texts) {
 }
 
 test("tooltip: rate and findings while fuzzing", () => {
-  assert.equal(show(status({})).tooltip, "405,186 transactions per second\n2 findings\nClick to see the commands.");
+  assert.equal(show(status({})).tooltip, "405,186 transactions per second\n2 findings\nClick to see the overview.");
 });
 
 const targets: [NonNullable<ServerStatus["targets"]>, string][] = [
@@ -35,7 +35,7 @@ for (const [counts, line] of targets) {
 
 test("tooltip: no rate where nothing runs, and the server's message first", () => {
   const { tooltip, alarming } = show(status({ state: "error", findings: 1, message: "no compiler for 0.4.3" }));
-  assert.equal(tooltip, "no compiler for 0.4.3\n1 finding\nClick to see the commands.");
+  assert.equal(tooltip, "no compiler for 0.4.3\n1 finding\nClick to see the overview.");
   assert.equal(alarming, true);
 });
 

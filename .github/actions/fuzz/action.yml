@@ -24,7 +24,7 @@ inputs:
     description: Whether programs that the project itself names may be run. Never set this for pull requests from forks.
     default: "false"
   version:
-    description: The release of Bellwether, such as `v0.1.1`. By default the version in the sources of this action, also at a commit or a branch. Not used where `bellwether` is on PATH.
+    description: The release of Bellwether, such as `v0.2.0`. By default the version in the sources of this action, also at a commit or a branch. Not used where `bellwether` is on PATH.
     default: ""
   name:
     description: The name of the cache, the code scanning category and the artifact. By default each `path` has its own.

@@ -27,7 +27,7 @@ function install(context, environment, { isDamaged = false } = {}) {
   const cwd = fs.mkdtempSync(path.join(os.tmpdir(), "bellwether action "));
   context.after(() => fs.rmSync(cwd, { recursive: true, force: true }));
   fs.cpSync(path.join(__dirname, "../.."), path.join(cwd, ".github"), { recursive: true });
-  fs.writeFileSync(path.join(cwd, "Cargo.toml"), '[workspace.package]\nversion = "7.8.9"\nrust-version = "1.93"\n');
+  fs.writeFileSync(path.join(cwd, "Cargo.toml"), '[workspace.package]\nversion = "7.8.9"\nrust-version = "1.100"\n');
   fs.writeFileSync(path.join(cwd, "bellwether"), "#!/bin/sh\necho started\n", { mode: 0o755 });
   execFileSync("tar", ["-czf", "release.tar.gz", "bellwether"], { cwd });
   if (isDamaged) {

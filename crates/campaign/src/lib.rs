@@ -14,6 +14,7 @@ pub use campaign::Campaign;
 pub use campaign::branch_survey::{BranchSurvey, BranchSurveys, add_branches};
 pub use campaign::panics::PanickedContract;
 pub use campaign::unused_suppressions::IdleIgnore;
+pub use pool::MemoryUse;
 pub use pool::Pool;
 pub use pool::Usage;
 pub use pool::focus::Focus;

@@ -232,8 +232,7 @@ impl Declaration {
         let indent = &before[..before.len() - before.trim_start_matches([' ', '\t']).len()];
         let end = ["\r\n", "\r"].into_iter().find(|end| text.contains(end)).unwrap_or("\n");
         // A comment that follows code would apply to that line alone.
-        let start =
-            if before.trim_start_matches('\u{feff}') == indent { String::new() } else { format!("{end}{indent}") };
+        let start = if before == indent { String::new() } else { format!("{end}{indent}") };
         format!("{start}// bellwether-ignore {BEHAVIOUR} {change}: {reason}{end}{indent}")
     }
 }

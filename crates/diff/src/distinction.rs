@@ -148,7 +148,7 @@ impl Distinction {
                 ChangeKind::Assets | ChangeKind::Events if current.len() > 1 => current,
                 _ => return None,
             };
-            Some((kind, [assertions, vec![Assertion::Prepared]].concat()))
+            Some((kind, assertions))
         };
         let (kind, assertions) =
             last.kinds.iter().find_map(|kind| visible(*kind)).unwrap_or((*last.kinds.first()?, Vec::new()));

@@ -47,6 +47,11 @@ impl Edit {
         }
     }
 
+    /// The definition of the edited function; `None` for other declarations.
+    pub fn definition(&self) -> Option<SourceRange> {
+        (!self.function.is_empty()).then_some(self.place)
+    }
+
     /// The first changed line, 1-based.
     pub fn line(&self) -> u32 {
         self.source.lines.line(self.changed.start)
@@ -138,7 +143,7 @@ fn is_used(build: &Build, Edit { place: (source, span), .. }: &Edit) -> bool {
         .contracts
         .iter()
         .filter(|contract| !build.source(contract.source).foreign && !build.source(contract.source).is_test);
-    let mut elements = own.flat_map(|contract| contract.runtime.map.iter().chain(&contract.creation.map));
+    let mut elements = own.flat_map(|contract| contract.runtime.map.elements().chain(contract.creation.map.elements()));
     elements.any(|element| element.source == Some(*source) && span.contains(element.span))
 }
 
@@ -169,7 +174,7 @@ pub fn focus_on_edits(before: &Build, after: &Build) -> (Vec<String>, Vec<(PathB
 }
 
 pub(super) fn has_code_of(contract: &Contract, files: &BTreeSet<SourceId>) -> bool {
-    let mut elements = contract.runtime.map.iter().chain(&contract.creation.map);
+    let mut elements = contract.runtime.map.elements().chain(contract.creation.map.elements());
     elements.any(|element| element.source.is_some_and(|source| files.contains(&source)))
 }
 

@@ -6,7 +6,7 @@
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
 mod acceptance;
-mod boundary;
+
 mod breach;
 mod builds;
 mod cause;

@@ -188,14 +188,14 @@ impl<'a> Lockstep<'a> {
                 if step.sides[1].succeeded() && *setup == harness.setup {
                     obstacle.get_or_insert(Skip::new(
                         "setup",
-                        format!("{name} cannot be deployed on the baseline"),
+                        format!("{name} cannot be deployed on the base"),
                         OTHER_BASE,
                     ));
                 }
             }
             let is_unfit = is_written && !self.builds.baseline.suits_tests() && !step.kinds.is_empty();
             if is_unfit || action.transaction().is_some_and(|it| self.has_unshared_selector(it)) {
-                let reason = format!("the setup of {name} does not run the same way on the baseline");
+                let reason = format!("the setup of {name} does not run the same way on the base");
                 obstacle = Some(Skip::new("setup", reason, OTHER_BASE));
                 self.tally.differed = differed;
                 step.kinds.clear();

@@ -8,15 +8,15 @@ use super::{
     edits::{Edit, EditId},
     ordinary::is_ordinary,
     rules::ContractRules,
-    substitution::OTHER_BASE,
+    substitution::{OTHER_BASE, Substitution},
     tally::Tally,
     verdict::{Compared, NEW, Verdict},
 };
 use bellwether_evm::code::Programs;
 use bellwether_oracle::proof::{Checked, Skip};
-use bellwether_rules::RuleSet;
+use bellwether_rules::{Baseline, Explored, Facts, Question, RuleSet, Terms, explain};
 use bellwether_source::{
-    compile::{Build, ContractId, Severity, SourceId, wrapped_file},
+    compile::{Build, ContractId, Severity, SourceId, SourceRange, wrapped_file},
     project::Level,
 };
 use bellwether_world::{
@@ -44,6 +44,8 @@ pub struct DiffReport {
     pub acceptances: Arc<Acceptances>,
     /// The part of `not_compared` that both builds have. Each label is a noun to count by: `file`.
     pub(crate) skipped: Vec<Skip>,
+    /// The current build, and the baseline's code for it.
+    code: Option<(Arc<Build>, Arc<Substitution>)>,
 }
 
 impl DiffReport {
@@ -63,6 +65,39 @@ impl DiffReport {
                 Arc::make_mut(change).ignored = Some(reason.to_owned());
             }
         }
+    }
+
+    /// The facts of a function. If it is edited, they are compared with those on the baseline.
+    pub fn facts(
+        &self,
+        worlds: &[Explored],
+        definition: SourceRange,
+        seed: u64,
+        stop: &dyn Fn() -> bool,
+    ) -> Option<Facts> {
+        let (build, baseline) = self.code.as_ref().map(|(build, baseline)| (build, baseline)).unzip();
+        let is_current = worlds.first().zip(build).is_some_and(|(world, build)| world.harness.build.id == build.id);
+        let edit = self.edits.iter().find(|report| is_current && report.edit.definition() == Some(definition));
+        let changes = edit.iter().flat_map(|report| &report.changes);
+        let baseline = baseline.filter(|_| edit.is_some_and(|report| report.edit.before.is_some()));
+        let on_baseline = |harness: &Harness| {
+            let baseline = baseline.filter(|baseline| !baseline.refused.contains_key(&harness.contract))?;
+            let terms = match baseline.contracts.get(&harness.contract) {
+                Some(replaced) => Terms::of(&baseline.build, replaced.old_id),
+                None => Terms::of(&harness.build, harness.contract),
+            };
+            let (executor, genesis) = baseline.prepare(harness);
+            Some(Baseline { executor, genesis, terms })
+        };
+        let question = Question {
+            definition,
+            seed,
+            edited: edit.map_or(&[], |report| &report.edit.lines),
+            changes: changes.map(|change| (change.harness.clone(), change.sequence.clone())).collect(),
+            baseline: &on_baseline,
+            stop,
+        };
+        explain(worlds, &question)
     }
 
     /// The number of things that were not checked, by noun.
@@ -332,6 +367,7 @@ impl Diff {
         let BuildPair { baseline, build, acceptances, .. } = &self.builds;
         let refused = baseline.refused.iter().filter(|(id, _)| !build.source(build.contract(**id).source).foreign);
         let mut report = DiffReport {
+            code: Some((build.clone(), baseline.clone())),
             changes,
             edits,
             not_compared: baseline.notes.clone(),
@@ -368,7 +404,7 @@ impl Diff {
         for name in before.failed.iter().filter(|name| wrapped_file(name) == name.as_str()) {
             let error = errors.clone().min_by_key(|(file, _)| !file.ends_with(name));
             let error = error.and_then(|(_, message)| message.lines().next()).unwrap_or("solc gave no answer");
-            let reason = format!("{name} does not compile in the baseline ({})", error.trim_end_matches('.'));
+            let reason = format!("{name} does not compile in the base ({})", error.trim_end_matches('.'));
             let skip = Skip::new("file", reason, OTHER_BASE);
             match (0..).map(SourceId).zip(&build.sources).find(|(_, it)| it.name == *name && !it.is_test) {
                 Some((id, source)) => {

@@ -2,7 +2,6 @@
 //! steers them to the boundaries of changed and removed conditions.
 
 use super::{
-    boundary,
     change::ChangeKind,
     conditions::ConditionId,
     confirm::{Group, confirm},
@@ -13,6 +12,7 @@ use super::{
 use bellwether_evm::evm::{Branch, Status};
 use bellwether_finding::Shrinker;
 use bellwether_fork::budget::{catch, check};
+use bellwether_oracle::experiment::boundary;
 use bellwether_search::{
     corpus::{Entry, Shared},
     tuning::overrides::search_rng,

@@ -66,7 +66,7 @@ impl Substitution {
             let old_id =
                 file.and_then(|file| before.find_contract(file, &new.name).or_else(|| predecessor(&before, after, id)));
             let Some(old_id) = old_id.filter(|id| !before.contract(*id).creation.code.is_empty()) else {
-                let reason = format!("the baseline has no deployable {}", new.name);
+                let reason = format!("the base has no deployable {}", new.name);
                 if old_id.is_some() || before.failed.contains(&after.source(new.source).name) {
                     refused.insert(id, Skip::new("contract", reason, OTHER_BASE));
                 } else if is_own {
@@ -77,7 +77,7 @@ impl Substitution {
             let old = before.contract(old_id).clone();
             // The old constructor ignores arguments that were appended.
             if !constructor(new).starts_with(&constructor(&old)) {
-                let reason = format!("the constructor of {} has other parameters in the baseline", new.name);
+                let reason = format!("the constructor of {} has other parameters in the base", new.name);
                 refused.insert(id, Skip::new("contract", reason, OTHER_BASE));
                 continue;
             }
@@ -87,7 +87,7 @@ impl Substitution {
             let (added, removed) = (functions_beyond(new, &old), functions_beyond(&old, new));
             if is_own {
                 let name = &new.name;
-                notes.extend(added.values().map(|it| format!("{name}.{it} is not in the baseline")));
+                notes.extend(added.values().map(|it| format!("{name}.{it} is not in the base")));
                 notes.extend(removed.values().map(|it| format!("{name}.{it} was removed")));
                 notes.extend(layouts.note().map(|note| format!("{name}: {note}")));
             }

@@ -15,7 +15,7 @@ use std::{collections::BTreeSet, sync::Arc};
 /// Holds with the number of compared sequences, or is violated by a change. New code has nothing to be compared with.
 pub(super) type Verdict = Checked<u64, Arc<Change>>;
 
-pub(super) const NEW: &str = "it is new, and no call that the baseline accepts has reached it";
+pub(super) const NEW: &str = "it is new, and no call that the base accepts has reached it";
 const REACH: &str = "run longer, or add a test that gets there";
 
 /// One edit, with the calls that were compared.
@@ -160,7 +160,7 @@ impl Compared<'_> {
     }
 
     fn describe(&self, condition: &Condition) -> String {
-        let side = if condition.in_baseline { " of the baseline" } else { "" };
+        let side = if condition.in_baseline { " of the base" } else { "" };
         format!("the condition on {}{side}", self.place(&condition.source, condition.line))
     }
 

@@ -8,3 +8,15 @@
 
 pub mod code;
 pub mod evm;
+
+use alloy_primitives::{Log, U256};
+
+/// The whole 32-byte words of ABI-encoded data.
+pub fn abi_words(data: &[u8]) -> impl Iterator<Item = U256> + Clone {
+    data.as_chunks::<32>().0.iter().map(|word| U256::from_be_bytes(*word))
+}
+
+/// A log's topics, and then the words of its data.
+pub fn log_words(log: &Log) -> impl Iterator<Item = U256> {
+    log.topics().iter().map(|topic| U256::from_be_bytes(topic.0)).chain(abi_words(&log.data.data))
+}

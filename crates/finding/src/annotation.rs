@@ -28,7 +28,10 @@ pub(super) fn title(broken: &BrokenAnnotation, harness: &Harness) -> Option<Stri
         Kind::IfSucceeds(_) => "postcondition",
         _ => "annotation",
     };
-    let message = message.as_ref().map(|message| format!(" \"{}\"", message.escape_debug())).unwrap_or_default();
+    let message = message
+        .as_ref()
+        .map(|message| format!(" \"{}\"", message.escape_debug().to_string().replace("\\'", "'")))
+        .unwrap_or_default();
     let how = match kind {
         Kind::Outcome(..) if broken.has_reverted => " by a call that reverts",
         Kind::Outcome(..) => " by a call that succeeds",

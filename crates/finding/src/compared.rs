@@ -157,8 +157,9 @@ fn may_swap_operands(contract: &Contract) -> bool {
 
 fn contracts_with_code_of(harness: &Harness, source: SourceId) -> impl Iterator<Item = &Contract> {
     let contracts = harness.build.contracts.iter().map(|contract| &**contract);
-    contracts
-        .filter(move |it| it.runtime.map.iter().chain(&it.creation.map).any(|element| element.source == Some(source)))
+    contracts.filter(move |it| {
+        it.runtime.map.elements().chain(it.creation.map.elements()).any(|element| element.source == Some(source))
+    })
 }
 
 /// Formats an address operand, by name if possible.

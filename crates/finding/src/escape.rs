@@ -37,7 +37,7 @@ pub fn escape_markdown(text: &str) -> String {
 }
 
 /// A code span that no backquote in `code` can end.
-pub(super) fn code_span(code: &str) -> String {
+pub fn code_span(code: &str) -> String {
     let longest = code.split(|c| c != '`').map(str::len).max().unwrap_or(0);
     let (fence, space) = ("`".repeat(longest + 1), if longest > 0 { " " } else { "" });
     format!("{fence}{space}{}{space}{fence}", code.replace(char::is_control, " "))

@@ -4,7 +4,9 @@ use super::{
     account_layouts::layout_of_slot,
     behind_proxy,
     compared::{Comparison, side},
-    divergence, overflow, overwritten,
+    divergence,
+    model::Finding,
+    overflow, overwritten,
     revert_mismatch::RevertMismatch,
     revision::with_remedy,
     slots::{Slots, number},
@@ -22,13 +24,23 @@ use bellwether_world::{
     world::{Account, World},
 };
 
+const ANNOTATION_FAILS: &str = "These calls make the annotation false.";
+const ASSERTION_FAILS: &str = "These calls make the assertion fail.";
+
+impl Finding {
+    /// The explanation, without a first sentence that only repeats the title.
+    pub fn explanation(&self) -> &str {
+        self.because.trim_start_matches(ANNOTATION_FAILS).trim_start_matches(ASSERTION_FAILS).trim_start()
+    }
+}
+
 /// The explanation. Reports put the values of the failed comparison before it, if they are known.
 pub(super) fn because(harness: &Harness, sequence: &Sequence, proof: &Proof, comparison: &Comparison) -> String {
     // The other grounds state the values themselves.
-    let counterfactual = proof
-        .counterfactual
-        .as_ref()
-        .filter(|_| matches!(proof.grounds, Grounds::Always(_) | Grounds::Credited | Grounds::Taken { .. }));
+    let counterfactual = match proof.grounds {
+        Grounds::Always(_) | Grounds::Credited | Grounds::Taken { .. } => proof.counterfactual.as_ref(),
+        _ => None,
+    };
     let mut sentences = Vec::from_iter(counterfactual.and_then(|it| divergence::describe(harness, sequence, it)));
     sentences.extend(proof.blame.iter().map(|blame| blame.loss.clone()));
     sentences.extend(proof.culprit.as_ref().and_then(|culprit| describe_culprit(harness, sequence, culprit)));
@@ -90,7 +102,7 @@ fn describe_grounds(
     Some(match grounds {
         Grounds::Declared | Grounds::SharedSlot(_) | Grounds::Layout(_) | Grounds::Flipped(_) => return None,
         Grounds::Always(sentence) | Grounds::ProxyFault { remedy: sentence, .. } => (*sentence).to_owned(),
-        Grounds::Annotation(_) => "These calls make the annotation false.".to_owned(),
+        Grounds::Annotation(_) => ANNOTATION_FAILS.to_owned(),
         Grounds::UninitializedPointer => {
             "A local struct or array without a value points at storage slot 0. Declare it `memory`, or assign it first.".to_owned()
         }
@@ -110,7 +122,7 @@ fn describe_grounds(
             let [left, right] = [left, right].map(|word| short(&side(*word)));
             format!("The assertion compares {left} with {right}, and fails.")
         }
-        Grounds::Compared(..) => "These calls make the assertion fail.".to_owned(),
+        Grounds::Compared(..) => ASSERTION_FAILS.to_owned(),
         Grounds::RefusesSender { accepted, .. } => format!(
             "The assertion acts as access control: a call by {} passes. Use `require` for that.",
             story::name(harness, *accepted).unwrap_or_else(|| accepted.to_string())

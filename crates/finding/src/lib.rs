@@ -15,6 +15,7 @@ mod distinct;
 mod divergence;
 mod empty_hook;
 mod escape;
+mod example;
 mod explain;
 mod fix;
 mod flipped;
@@ -45,6 +46,7 @@ mod slots;
 mod staleness;
 mod story;
 mod summary;
+mod suspect;
 mod trace;
 mod trace_values;
 mod triage;
@@ -54,7 +56,8 @@ pub use self::{
     annotation::failed_clause,
     compared::{Compared, ComparedValue, Comparison},
     distinct::distinct,
-    escape::{escape_markdown, escape_terminal},
+    escape::{code_span, escape_markdown, escape_terminal},
+    example::{example_through, settings},
     flipped::flipped_findings,
     format::{NewerFormat, UPDATE_BELLWETHER, check_format},
     identity::id as finding_id,
@@ -63,6 +66,7 @@ pub use self::{
         ignore_comments, ignore_mistakes, ignored_at, ignored_lines, suppressions,
     },
     loops::Loop,
+    model::Suspect,
     model::{Discovery, Finding, TextRange},
     overwritten::owner,
     pattern::{Pattern, patterns},
@@ -70,15 +74,15 @@ pub use self::{
     rank::Rank,
     replay::{NOT_REPLAYED, RESTORE_WORLD},
     revision::with_remedy,
-    saved::{FindingError, ReadError, Saved},
+    saved::{FindingError, ReadError, Saved, created_contracts},
     shows::{last_violations, shows, shows_while},
-    shrink::{Shrinker, shrink},
+    shrink::{Shrinker, ordinary, shrink},
     signatures::Signatures,
     slots::Slots,
     story::{Change, Story, StoryStep, ending, format_call, name as account_name, tell, told_setup_calls},
     summary::summarise,
     trace::{RevertCause, TracedRun, backtrace::is_installed, trace, trace_of_calls},
     trace_values::{CauseLine, LineValues},
-    triage::{Confirmed, Unproven, can_send, is_possible_step, triage},
+    triage::{Confirmed, Unproven, is_possible_step, triage},
     turning_point::TurningPoint,
 };

@@ -27,6 +27,9 @@ use std::{
     time::Duration,
 };
 
+/// The most characters of a headline with calls.
+const MAX_HEADLINE: usize = 110;
+
 /// A range in a source as editors show it: counted from 1, columns in Unicode scalars.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TextRange {
@@ -94,6 +97,8 @@ pub struct Finding {
     pub line_values: Arc<OnceLock<Vec<LineValues>>>,
     /// Its cause, computed on first use.
     pub cause: Arc<OnceLock<Vec<CauseLine>>>,
+    /// The call to read first, computed on first use.
+    pub suspect: Arc<OnceLock<Option<Suspect>>>,
     /// Whether shrinking has finished: until then a shorter sequence may follow, under the same id.
     pub shrunk: bool,
     /// The sequence in readable form.
@@ -229,6 +234,18 @@ impl Finding {
         format!("{}{calls}", self.what)
     }
 
+    /// Like [`told`](Self::told) on one short line: long calls lose their arguments, and many are only counted.
+    pub fn headline(&self, separator: &str) -> String {
+        let steps = self.summary.told_steps();
+        let names = Vec::from_iter(steps.iter().map(|step| step.brief_call())).join(separator);
+        let calls = self.sequence.transactions.len();
+        let candidates = [self.told(separator), format!("{}: {names}", self.what)];
+        let fitting = candidates.into_iter().find(|line| steps.is_empty() || line.chars().count() <= MAX_HEADLINE);
+        fitting.unwrap_or_else(|| {
+            if calls > 1 { format!("{}, after {calls} calls", self.what) } else { self.what.clone() }
+        })
+    }
+
     /// Whether it is information that only says why it is no bug: a check rejects invalid arguments, or any call.
     pub fn dismisses_itself(&self) -> bool {
         !self.level.is_serious()
@@ -245,4 +262,16 @@ impl Finding {
     pub fn swc(&self) -> &'static str {
         OracleMeta::of(self.violation.oracle).map_or("", |oracle| oracle.swc)
     }
+}
+
+/// The call to read first.
+#[derive(Debug, Clone)]
+pub struct Suspect {
+    /// The index of the call among the transactions.
+    pub call: usize,
+    /// Whether the check held before it and not after it. Otherwise the last call passes without it.
+    pub is_turning_point: bool,
+    pub blocks: BlockSet,
+    /// The state-changing production functions that it calls, if it is a call of a test or a handler.
+    pub callees: Vec<SourceRange>,
 }

@@ -176,6 +176,7 @@ impl Finding {
             blocks: BlockSet::default(),
             line_values: Arc::default(),
             cause: Arc::default(),
+            suspect: Arc::default(),
             shrunk: false,
             story: Story::default(),
             summary: Story::default(),

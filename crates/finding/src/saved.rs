@@ -25,7 +25,7 @@ use bellwether_world::{
     world::foundry::DEPLOY,
 };
 use serde_json::{Value, json};
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 /// Format 1 has no `format`, `addresses`, `source` or `assumptions`, and no recording as its suite.
 const FORMAT: u64 = 2;
@@ -39,6 +39,8 @@ const FORMAT_WITH_LIMITED_CALLBACK: u64 = 5;
 const FORMAT_WITH_RETURNED_WORDS: u64 = 6;
 /// Allows references to secrets in a call. Only a finding with one has this format.
 const FORMAT_WITH_SECRETS: u64 = 7;
+/// Adds `same_transaction` to a call. Only a finding with such a call has this format.
+const FORMAT_WITH_BATCH: u64 = 8;
 
 /// A reason why a saved finding cannot be read.
 #[derive(Debug, thiserror::Error)]
@@ -119,7 +121,7 @@ impl Finding {
             step["result"] = json!(story_step.result);
         }
         let mut finding = json!({
-            "format": if secrets::is_sealed(&sequence) { FORMAT_WITH_SECRETS } else { self.format() },
+            "format": self.format(secrets::is_sealed(&sequence)),
             "id": self.id,
             "oracle": self.violation.oracle,
             "swc": self.swc(),
@@ -183,8 +185,12 @@ impl Finding {
         finding
     }
 
-    fn format(&self) -> u64 {
-        if self.sequence.has_returned_words() {
+    fn format(&self, has_secrets: bool) -> u64 {
+        if self.sequence.has_batch() {
+            FORMAT_WITH_BATCH
+        } else if has_secrets {
+            FORMAT_WITH_SECRETS
+        } else if self.sequence.has_returned_words() {
             FORMAT_WITH_RETURNED_WORDS
         } else if self.sequence.transactions.iter().any(|call| call.gas_limit.is_some() && call.callback.is_some()) {
             FORMAT_WITH_LIMITED_CALLBACK
@@ -204,7 +210,7 @@ fn value(ComparedValue { expression, value }: &ComparedValue) -> Value {
 
 impl Saved {
     /// The newest format that this release reads.
-    pub const NEWEST_FORMAT: u64 = FORMAT_WITH_SECRETS;
+    pub const NEWEST_FORMAT: u64 = FORMAT_WITH_BATCH;
 
     /// Reads the JSON form.
     ///
@@ -293,11 +299,7 @@ impl Saved {
 
     /// The harness of `contract` in the world of `suite`; `None` if the suite no longer creates the contract.
     pub fn harness_in(&self, suite: &Harness, contract: ContractId) -> Option<Harness> {
-        let created = self.sequence.as_array().into_iter().flatten().filter_map(|call| match call.get("address") {
-            Some(_) => call.get("target_contract").or(call.get("contract"))?.as_str(),
-            None => call["args"][0].as_str().filter(|_| call["function"] == DEPLOY)?.rsplit(':').next(),
-        });
-        Harness::made_for(suite, contract, &created.map(|name| name.trim_end_matches('"')).collect())
+        Harness::made_for(suite, contract, &created_contracts(&self.sequence))
     }
 
     /// The sequence, for a world with these calls.
@@ -422,4 +424,13 @@ impl Saved {
 fn find(build: &Build, file: &str, name: &str) -> Result<ContractId, FindingError> {
     let gone = || FindingError::Contract { name: name.to_owned(), file: file.to_owned() };
     find_contract(build, file, name).ok_or_else(gone)
+}
+
+/// The names of the contracts that the JSON of a sequence deploys, or calls by their address.
+pub fn created_contracts(sequence: &Value) -> BTreeSet<&str> {
+    let created = sequence.as_array().into_iter().flatten().filter_map(|call| match call.get("address") {
+        Some(_) => call.get("target_contract").or(call.get("contract"))?.as_str(),
+        None => call["args"][0].as_str().filter(|_| call["function"] == DEPLOY)?.rsplit(':').next(),
+    });
+    created.map(|name| name.trim_end_matches('"')).collect()
 }

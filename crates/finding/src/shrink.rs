@@ -14,6 +14,7 @@ mod hashed;
 mod items;
 mod large;
 mod nested;
+mod ordinary;
 mod passes;
 mod repair;
 mod repaired;
@@ -35,6 +36,13 @@ use rounds::{long_loop, resized};
 pub fn shrink(harness: &Harness, sequence: &Sequence, mut fails: impl FnMut(&Sequence) -> bool) -> Sequence {
     let mut shrinker = Shrinker::of(sequence.clone());
     while !shrinker.run(harness, |candidate| Some(fails(candidate))) {}
+    shrinker.best
+}
+
+/// An [ordinary](Shrinker::for_example) sequence for which `holds` is still true.
+pub fn ordinary(harness: &Harness, sequence: &Sequence, mut holds: impl FnMut(&Sequence) -> bool) -> Sequence {
+    let mut shrinker = Shrinker::for_example(sequence.clone());
+    while !shrinker.run(harness, |candidate| Some(holds(candidate))) {}
     shrinker.best
 }
 
@@ -64,6 +72,12 @@ impl Shrinker {
             tries: 0,
             repair: SequenceRepair::default(),
         }
+    }
+
+    /// One that shrinks no further, and makes an example that is easy to read: each role has its own account, and numbers are
+    /// round and not zero.
+    pub fn for_example(sequence: Sequence) -> Self {
+        Self { step: ShrinkUnit::Ordinary, ..Self::of(sequence) }
     }
 
     /// The smallest failing sequence so far.

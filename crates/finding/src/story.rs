@@ -79,6 +79,15 @@ impl StoryStep {
         self.changes.iter().map(describe)
     }
 
+    /// The call without its arguments and its ether: `open(…)`.
+    pub fn brief_call(&self) -> String {
+        let rounds = self.call.rfind(" × ").map_or("", |at| &self.call[at..]);
+        match self.call.find(['(', '{']) {
+            Some(end) if !self.call[end..].starts_with("()") => format!("{}(…){rounds}", &self.call[..end]),
+            _ => self.call.clone(),
+        }
+    }
+
     /// Whether two steps differ at most in their changes.
     pub(super) fn repeats(&self, other: &Self) -> bool {
         !self.is_setup
@@ -125,9 +134,13 @@ impl Story {
 
     /// The calls after the setup, on one line. Without such calls, the last setup step.
     pub fn calls(&self, separator: &str) -> String {
+        Vec::from_iter(self.told_steps().into_iter().map(|step| step.call)).join(separator)
+    }
+
+    /// The folded steps after the setup, or else the last setup step.
+    pub fn told_steps(&self) -> Vec<StoryStep> {
         let setup = self.steps.iter().filter(|step| step.is_setup).count();
-        let skip = setup.min(self.steps.len().saturating_sub(1));
-        self.folded().iter().skip(skip).map(|step| step.call.as_str()).collect::<Vec<_>>().join(separator)
+        self.folded().into_iter().skip(setup.min(self.steps.len().saturating_sub(1))).collect()
     }
 
     /// Numbered lines of plain text, indented by two spaces.
@@ -145,18 +158,13 @@ impl Story {
 
     /// The steps as a numbered Markdown list.
     pub fn to_markdown(&self) -> String {
-        self.to_linked_markdown(|_| None)
-    }
-
-    /// Like `to_markdown`, with each call linked to the URL that `link` returns.
-    pub fn to_linked_markdown(&self, link: impl Fn(&StoryStep) -> Option<String>) -> String {
         let mut text = String::new();
         for (number, step) in self.folded().iter().enumerate() {
             let wait = if step.wait.is_empty() { String::new() } else { format!("*{} later*, ", step.wait) };
             let verb = if step.call.starts_with("new ") { "deploys" } else { "calls" };
             let [sender, ending] = [&step.sender, &step.ending].map(|text| escape_markdown(text));
             let call = code_span(&step.call);
-            let call = link(step).map_or_else(|| call.clone(), |address| format!("[{call}](<{address}>)"));
+
             let _ = writeln!(text, "{}. {wait}**{sender}** {verb} {call} → {ending}", number + 1);
             for Change { name, before, after } in &step.changes {
                 let values = escape_markdown(&format!("{before} → {after}"));
@@ -435,6 +443,7 @@ pub(super) fn call(harness: &Harness, call: &Transaction, name: &dyn Fn(Address)
         // The cheatcodes log the values that they make of these.
         return call_text;
     }
+    let call_text = if call.env.is_batched { format!("{call_text} in the same transaction") } else { call_text };
     let Some(callback) = call.callback.as_deref() else { return call_text };
     let reentrant_sender = sender(name, callback.account);
     // The attacker's contract may be the transaction's target, in which case the calldata is irrelevant.

@@ -267,11 +267,6 @@ impl Targets {
             || self.of_annotations.as_ref().is_some_and(|of_annotations| of_annotations.is_open_at(at))
     }
 
-    /// Whether a run entered edited code, or a line that the user named.
-    pub(super) fn has_named_in(&self, observation: &Observation) -> bool {
-        self.named && observation.blocks.iter().any(|visit| self.at.contains_key(&(visit.program, visit.block)))
-    }
-
     /// Marks the targets that a run entered as reached. Only needed for runs that covered something new.
     pub(super) fn reach(&self, observation: &Observation, now: impl Fn() -> (u64, Duration)) {
         for targets in self.layers().filter(|layer| layer.open() > 0) {

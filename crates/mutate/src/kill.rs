@@ -49,7 +49,7 @@ pub(super) fn suite_contracts(build: &Build) -> Vec<ContractId> {
         HarnessKind::Test => is_suite(build, *id),
         HarnessKind::Properties => true,
         HarnessKind::Contract => {
-            let mut code = build.contract(*id).runtime.map.iter().filter_map(|element| element.source);
+            let mut code = build.contract(*id).runtime.map.elements().filter_map(|element| element.source);
             !build.is_wrapper(*id) && !annotated.is_empty() && code.any(|source| annotated.contains(&source))
         }
     });

@@ -91,7 +91,7 @@ impl Mutator<'_> {
         self.function = Some(span);
         let is_pure =
             header.state_mutability.is_some_and(|state_mutability| *state_mutability == StateMutability::Pure);
-        self.scope.enter(Some(&header.parameters[..]).filter(|_| !is_pure));
+        self.scope.enter((!is_pure).then_some(&header.parameters[..]));
         let results = header.returns.iter().flat_map(|it| it.iter());
         header.parameters.iter().chain(results).for_each(|variable| self.scope.declare(variable, true));
         // In a constructor's header, these may be the calls of base constructors.

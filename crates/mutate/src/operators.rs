@@ -245,7 +245,7 @@ impl<'a> Scope<'a> {
         }
     }
 
-    /// The operands that one operator joins, from left to right. The parser may nest them on either side.
+    /// The operands that one operator joins, from left to right.
     fn operands(&self, expression: &Expr<'_>, joined_by: BinOpKind) -> Vec<Span> {
         let (mut operands, mut open) = (Vec::new(), vec![expression]);
         while let Some(next) = open.pop() {

@@ -113,7 +113,7 @@ impl<'a> Candidate<'a> {
         let mut files = files.map_err(|why| format!("{} {why}", project.relative(&self.path)))?;
         let distinction = self.distinction;
         let pin = Pin {
-            calls: (&*distinction.harness, &distinction.sequence),
+            calls: (&distinction.harness, &distinction.sequence),
             titles: (wanted_name(distinction), self.description()),
             assertions: &distinction.assertions,
             is_shrunk: self.form == Form::Shrunk,

@@ -235,7 +235,7 @@ fn holders_of(build: &Build, mutant: &Mutant) -> Vec<ContractId> {
     let Some(file) = build.source_at(&mutant.source.path) else { return Vec::new() };
     let importers = build.dependents_of(file);
     let holds = |contract: &Contract| {
-        let mut code = contract.runtime.map.iter().chain(&contract.creation.map);
+        let mut code = contract.runtime.map.elements().chain(contract.creation.map.elements());
         mutant.function.is_none_or(|function| code.any(|it| it.source == Some(file) && function.contains(it.span)))
     };
     let is_holder = |id: &ContractId| {

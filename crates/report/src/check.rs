@@ -5,10 +5,12 @@ use super::{
     text::Paint,
 };
 use bellwether_diff::{Change, DiffReport};
+use bellwether_rules::Facts;
 use bellwether_source::{
     compile::{Build, ContractId, Diagnostic, LeftOut},
     project::Project,
 };
+use bellwether_world::input::print::listed;
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, fmt::Write, sync::Arc, time::Duration};
 
@@ -26,6 +28,10 @@ pub struct CheckOutput {
     pub is_strict: bool,
     /// Whether another run of the same check may decide otherwise, as after a time limit, a panic or a crash of solc.
     pub is_unfinished: bool,
+    /// The new and edited functions that have no facts here, as `Contract.function`.
+    pub unexplained: Vec<String>,
+    /// The facts of the others, each with its file.
+    facts: Vec<(String, Facts)>,
     /// The files that no longer compile.
     broken: Vec<String>,
     /// The diff of each project.
@@ -46,6 +52,8 @@ impl CheckOutput {
             has_edits: false,
             is_strict: false,
             is_unfinished: false,
+            unexplained: Vec::new(),
+            facts: Vec::new(),
             broken: Vec::new(),
             diffs: Vec::new(),
             new_files: Vec::new(),
@@ -60,6 +68,10 @@ impl CheckOutput {
 
     pub fn add_diff(&mut self, project: &str, diff: DiffReport) {
         self.diffs.push((project.to_owned(), diff));
+    }
+
+    pub fn add_facts(&mut self, project: &str, facts: Option<Facts>) {
+        self.facts.extend(facts.map(|facts| (path(project, &facts.source().name), facts)));
     }
 
     pub fn add_denied_warning(&mut self, name: &str, project: &Project, warning: &Diagnostic) {
@@ -136,6 +148,7 @@ impl CheckOutput {
     pub fn has_news(&self) -> bool {
         self.has_breakage()
             || self.changes().next().is_some()
+            || !self.facts.is_empty()
             || !self.report.gaps().0.is_empty()
             || !self.not_compared().is_empty()
     }
@@ -159,6 +172,7 @@ impl CheckOutput {
         json["base"] = json!(self.base);
         json["broken_files"] = json!(self.broken);
         json["changes"] = changes.collect();
+        json["functions"] = self.facts.iter().map(|(file, facts)| facts.to_json(file)).collect();
         json["not_compared"] = json!(self.not_compared());
         let functions = self.changes().filter(|(_, change)| self.is_dead(change));
         let functions = functions.map(
@@ -218,8 +232,19 @@ impl CheckOutput {
             let gaps = report.gaps().0.into_iter().map(|((_, subject), reason)| format!("{subject}: {reason}"));
             text += &self.listed("not checked", gaps);
             text += &self.listed("not compared", self.not_compared().into_iter());
+            text += &self.facts_as_text();
         }
         text + &report.folded_information() + &self.verdict(paint)
+    }
+
+    fn facts_as_text(&self) -> String {
+        let mut text =
+            String::from_iter(self.facts.iter().map(|(file, facts)| format!("facts: {}", facts.to_text(file))));
+        if let Some(first) = self.unexplained.first() {
+            let _ =
+                writeln!(text, "facts: not shown for {}; run `bellwether explain {first}`", listed(&self.unexplained));
+        }
+        text
     }
 
     fn listed(&self, label: &str, lines: impl Iterator<Item = String>) -> String {

@@ -61,6 +61,10 @@ impl Report {
         if !self.annotations(result).is_empty() {
             json["annotations"] = self.annotations(result).iter().map(|annotation| annotation.to_json()).collect();
         }
+        let without_checks = self.checks.get(&result.key()).map(|checks| checks.names_without_checks());
+        if let Some(names) = without_checks.filter(|names| !names.is_empty()) {
+            json["without_checks"] = json!(names);
+        }
         if !functions.is_empty() {
             json["never_succeeded"] =
                 functions.iter().map(|it| json!({ "function": it.function, "revert": it.revert })).collect();

@@ -27,9 +27,9 @@ fn suites(report: &Report) -> Vec<TestSuite> {
 
 /// The suite of a contract.
 fn of_contract(report: &Report, contract: &ContractResult) -> TestSuite {
-    let fuzzed = match (contract.told_not_fuzzed(), report.partly_fuzzed(contract)) {
+    let fuzzed = match (contract.told_not_fuzzed(), report.partly_checked(contract)) {
         (Some(reason), _) => skipped("fuzzed", format!("not fuzzed: {reason}")),
-        (None, Some(why)) => skipped("fuzzed", format!("partly fuzzed: {why}")),
+        (None, Some(why)) => skipped("fuzzed", format!("partly checked: {why}")),
         (None, None) => {
             passed("fuzzed", format!("{}, {}", contract.branch_summary(), counted(contract.executions, "transaction")))
         }

@@ -4,9 +4,9 @@
 //!
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
-mod annotations;
 mod causes;
 pub mod check;
+mod checks;
 mod contract;
 mod count;
 mod coverage;
@@ -30,11 +30,13 @@ mod recording;
 mod sample;
 mod sarif;
 mod support;
+mod test_notes;
 mod text;
 mod traces;
 mod unchecked;
 mod verdicts;
 
+pub use checks::{held_times, no_check_ran};
 pub use contract::{ContractResult, TargetResult};
 pub use count::{counted, rate};
 pub use coverage::{BranchCoverage, FileCoverage, FunctionCoverage};
@@ -110,7 +112,7 @@ pub struct Report {
     tests: BTreeMap<[String; 3], Vec<TestVerdict>>,
     /// The verdict on each fuzzed contract apart from its findings, by project, file and contract.
     verdicts: BTreeMap<[String; 3], Verdict>,
-    annotations: BTreeMap<[String; 3], Vec<annotations::ReportedAnnotation>>,
+    checks: BTreeMap<[String; 3], checks::ReportedChecks>,
     functions: BTreeMap<[String; 3], Vec<functions::ReportedFunction>>,
     /// The names of the functions that were not checked, each with the reason.
     unchecked_functions: BTreeMap<[String; 3], Vec<(String, String)>>,
@@ -207,7 +209,7 @@ impl Report {
             furthest_calls: BTreeMap::new(),
             tests: BTreeMap::new(),
             verdicts: BTreeMap::new(),
-            annotations: BTreeMap::new(),
+            checks: BTreeMap::new(),
             functions: BTreeMap::new(),
             unchecked_functions: BTreeMap::new(),
             failures: BTreeMap::new(),
@@ -231,6 +233,7 @@ impl Report {
             self.errors.push(problem);
         }
         self.add_unread_checks(name, project, build);
+        self.notes.extend(test_notes::excluded(name, build));
         for file in &build.later {
             let reason = "the run ended before it was compiled and deployed; allow more `--seconds`";
             self.skipped.add(Unchecked::File, path::path(name, file), reason);
@@ -329,7 +332,7 @@ impl Report {
         self.verdicts.insert(key.clone(), survey.verdict(0, tests));
         let isolation = isolation::note(project, &survey.harness).filter(|note| !self.notes.contains(note));
         self.notes.extend(isolation);
-        self.annotations.insert(key.clone(), annotations::ReportedAnnotation::all(&survey));
+        self.checks.insert(key.clone(), checks::ReportedChecks::of(&survey, tests));
         self.functions.insert(key.clone(), functions::ReportedFunction::all(&survey, tests, findings));
         self.unchecked_functions.insert(key.clone(), survey.unchecked_functions());
         let failures = findings.iter().filter(|finding| survey.fails_with(finding));
@@ -405,8 +408,8 @@ impl Report {
         self.tests.get(&contract.key()).map_or(&[], Vec::as_slice)
     }
 
-    fn annotations(&self, contract: &ContractResult) -> &[annotations::ReportedAnnotation] {
-        self.annotations.get(&contract.key()).map_or(&[], Vec::as_slice)
+    fn annotations(&self, contract: &ContractResult) -> &[checks::ReportedCheck] {
+        self.checks.get(&contract.key()).map_or(&[], |checks| &checks.annotations)
     }
 
     /// Whether a contract or one of its tests fails with a finding, which may have been made through another contract.
@@ -420,7 +423,7 @@ impl Report {
         self.never_succeeded.get(&contract.key()).map_or(&[], Vec::as_slice)
     }
 
-    /// Why a fuzzed contract has no check mark, apart from its findings. A finding may be the reason why a function never succeeds.
+    /// Why a fuzzed contract has no result, apart from its findings. A finding may be the reason why a function never succeeds.
     fn doubt(&self, contract: &ContractResult) -> Option<&Skip> {
         let doubt = self.verdicts.get(&contract.key())?.skip()?;
         let is_explained = self.findings_of(contract).any(ReportedFinding::counts) && !doubt.remedy.is_empty();
@@ -432,9 +435,9 @@ impl Report {
         let found = self.findings_of(contract).filter(|finding| finding.finding.is_serious()).count() as u64;
         match &contract.not_fuzzed {
             _ if found > 0 => Verdict::Violated(counted(found, "finding")),
-            Some(why) => Verdict::skipped("not fuzzed", why, ""),
+            Some(why) => Verdict::skipped(Skip::NOT_FUZZED, why, ""),
             None => self.verdicts.get(&contract.key()).cloned().unwrap_or_else(|| {
-                Verdict::skipped("no verdict", "it did not run on the newest build", "let the fuzzer run longer")
+                Verdict::skipped(Skip::PENDING, "it did not run on the newest build", "let the fuzzer run longer")
             }),
         }
     }
@@ -444,8 +447,7 @@ impl Report {
             Verdict::Violated(_) => "✗",
             _ if contract.not_fuzzed.is_some() => "–",
             Verdict::Skipped(_) => "!",
-            Verdict::NotApplicable => "○",
-            Verdict::Held(_) => "✓",
+            Verdict::NotApplicable | Verdict::Held(_) => "○",
         }
     }
 
@@ -453,13 +455,16 @@ impl Report {
     fn checked_by(&self, contract: &ContractResult) -> Option<String> {
         let verdict = self.verdict(contract);
         let is_clean = verdict == Verdict::NotApplicable && self.findings_of(contract).next().is_none();
-        (verdict.is_held() || is_clean).then(|| summary(&verdict))
+        if verdict.is_held() {
+            Some(format!("{} held", summary(&verdict)))
+        } else {
+            is_clean.then(|| summary(&verdict))
+        }
     }
 
-    /// Why a contract was only partly fuzzed or checked, with the remedy.
-    fn partly_fuzzed(&self, contract: &ContractResult) -> Option<String> {
-        let skip = self.doubt(contract).filter(|skip| skip.kind != SkipKind::FailingTest)?;
-        Some(if skip.kind == SkipKind::PartlyFuzzed { skip.to_string() } else { format!("{}: {skip}", skip.label) })
+    /// Why a contract was only partly checked, with the remedy.
+    fn partly_checked(&self, contract: &ContractResult) -> Option<String> {
+        self.doubt(contract).filter(|skip| skip.kind != SkipKind::FailingTest).map(ToString::to_string)
     }
 
     /// The number of transactions of all contracts.

@@ -2,11 +2,11 @@
 
 use super::{
     ContractResult, Problem, ProblemKind, Report, ReportedFinding,
-    annotations::ReportedAnnotation,
     count::{counted, rate},
     groups::Group,
     reach::Reach,
     support::named,
+    test_notes,
     verdicts::TestCounts,
 };
 use bellwether_finding::Discovery;
@@ -14,6 +14,7 @@ use bellwether_fuzzer::{FurthestCall, TargetState};
 use bellwether_oracle::proof::{Skip, SkipKind};
 use bellwether_source::project::Level;
 use bellwether_syntax::LineIndex;
+use bellwether_world::harness::HarnessKind;
 use std::fmt::Write;
 
 /// The most characters of a headline that lists the calls. The calls follow it anyway.
@@ -58,7 +59,8 @@ impl Report {
         let mut text = self.findings_as_text(paint) + &self.contracts_as_text(paint);
         let is_folded = |problem: &Problem| !self.is_verbose && self.rule_hints.contains(problem);
         text += &self.problems_as_text(paint, |problem| problem.kind != ProblemKind::NotFuzzed && !is_folded(problem));
-        for note in self.notes.iter().filter(|note| self.is_verbose || !self.support_notes.contains(note)) {
+        let notes = self.notes.iter().filter(|note| self.is_verbose || !self.support_notes.contains(note));
+        for note in notes.chain(&test_notes::forge_version(self.tests.values().flatten())) {
             let _ = writeln!(text, "{}: {note}", paint.on(Paint::NOTE, "note"));
         }
         text += &self.folded_information();
@@ -88,7 +90,8 @@ impl Report {
 
     pub(super) fn contracts_as_text(&self, paint: Paint) -> String {
         let (mocks, shown): (Vec<_>, Vec<_>) = self.contracts.iter().partition(|contract| self.is_folded(contract));
-        let (fuzzed, not): (Vec<_>, Vec<_>) = shown.into_iter().partition(|contract| contract.not_fuzzed.is_none());
+        let (mut fuzzed, not): (Vec<_>, Vec<_>) = shown.into_iter().partition(|contract| contract.not_fuzzed.is_none());
+        fuzzed.sort_by_key(|contract| contract.kind != HarnessKind::Contract || self.is_mock(contract));
         let mut text = String::new();
         fuzzed.iter().chain(&not).for_each(|of| contract(&mut text, paint, self, of));
         if !mocks.is_empty() {
@@ -200,7 +203,7 @@ fn contract(text: &mut String, paint: Paint, report: &Report, contract: &Contrac
     let found = report.findings_of(contract).filter(|finding| report.shows(finding)).count();
     let mark = match report.mark(contract) {
         mark @ "✗" => paint.on(Paint::RED, mark),
-        mark @ "✓" => paint.on(Paint::GREEN, mark),
+
         mark @ "○" => mark.to_owned(),
         mark => paint.on(Paint::YELLOW, mark),
     };
@@ -223,12 +226,22 @@ fn contract(text: &mut String, paint: Paint, report: &Report, contract: &Contrac
         parts.push(counted(found as u64, "finding"));
     }
     let _ = writeln!(text, "{}", parts.join(" · "));
-    // The annotations are listed anyway.
-    if let Some(doubt) = report.doubt(contract).filter(|skip| skip.kind != SkipKind::Annotation) {
+    // The checks are listed anyway, and a note names the tests that depend on the version of forge.
+    let mut gaps = report.tests(contract).iter().filter(|test| test.gap().is_some()).peekable();
+    let is_noted = gaps.peek().is_some() && gaps.all(test_notes::depends_on_forge_version);
+    if let Some(doubt) = report.doubt(contract).filter(|skip| skip.kind != SkipKind::Check && !is_noted) {
         let calls = report.furthest_calls.get(&contract.key()).map_or(&[][..], Vec::as_slice);
         text.push_str(&doubt_with_causes(doubt, calls, report.is_verbose));
     }
-    text.push_str(&ReportedAnnotation::to_text(report.annotations(contract)));
+    if let Some(checks) = report.checks.get(&contract.key()) {
+        for listing in checks.listings() {
+            let _ = writeln!(text, "  {}", listing.title);
+            for (is_held, line) in listing.lines {
+                let _ = writeln!(text, "    {}", if is_held { paint.on(Paint::GREEN, &line) } else { line });
+            }
+        }
+        text.extend(checks.advice().map(|advice| format!("  {advice}\n")));
+    }
     if report.targeted && contract.not_fuzzed.is_none() {
         let _ = writeln!(text, "  {}", targets(contract));
     }

@@ -119,6 +119,10 @@ impl Observer for Log {
 }
 
 impl Log {
+    pub(crate) fn calls(&self) -> &[ObservedCall] {
+        &self.calls
+    }
+
     fn counts(&self) -> BTreeMap<&str, usize> {
         let mut counts = BTreeMap::new();
         for call in &self.calls {
@@ -210,7 +214,7 @@ impl Log {
 
     /// Drops a solvency rule if another covers more debts with the same asset, or the same debts with an asset that the
     /// contract has from the start.
-    fn without_redundant_solvency<'a>(&self, mut learned: Vec<Learned<'a>>) -> Vec<Learned<'a>> {
+    pub(crate) fn without_redundant_solvency<'a>(&self, mut learned: Vec<Learned<'a>>) -> Vec<Learned<'a>> {
         let mut solvency = BTreeMap::new();
         for Learned { rule, .. } in &learned {
             if let Form::Comparison(form @ Comparison { operator: Operator::AtLeast, .. }) = &rule.0 {
@@ -230,7 +234,7 @@ impl Log {
     }
 
     /// The comparisons that exactly one function breaks. That function may have a bug.
-    fn near_rules(&self, terms: &Terms) -> Vec<Rule> {
+    pub(crate) fn near_rules(&self, terms: &Terms) -> Vec<Rule> {
         let proposals = self.proposed_comparisons(terms).into_iter();
         let near = proposals.filter(|comparison| {
             self.keepers_despite_one_function(comparison)

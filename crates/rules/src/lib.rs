@@ -3,6 +3,8 @@
 //! A [`Trial`] replays a corpus and attacks its states. Each call that it observes is judged by the same [`Rule`]s, whether they
 //! are being learned from a base revision, checked on an edit, or suggested as annotations. Nothing is compiled.
 //!
+//! The same observations give the [`Facts`] of one function.
+//!
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
 mod call;
@@ -11,6 +13,7 @@ mod derivations;
 mod differences;
 mod effect;
 mod exceptions;
+mod facts;
 mod forms;
 mod learn;
 mod lock;
@@ -35,6 +38,7 @@ pub use self::{
     call::ObservedCall,
     cells::Cells,
     exceptions::{Exception, Exceptions},
+    facts::{Baseline, Fact, FactRun, Facts, Question, Topic, explain},
     learn::{Explored, learn},
     reader::Reader,
     rule::Rule,

@@ -353,6 +353,7 @@ impl<'a> Reader<'a> {
             value: U256::ZERO,
             moment,
             gas_limit: None,
+            is_batched: false,
             scripted: None,
         };
         let outcome = self.views.execute(snapshot, &call);

@@ -275,17 +275,22 @@ fn balance(reader: &mut Reader<'_>, term: TermId, state: &Snapshot) -> Option<Pl
 }
 
 /// `positions[alice].debt`.
-fn cell_text(reader: &Reader<'_>, cell: &Cell) -> String {
+pub(crate) fn cell_text(reader: &Reader<'_>, cell: &Cell) -> String {
     let key = &reader.terms.get(cell.term).key;
     let mut name = key.name.clone();
     for (word, key_type) in cell.keys.iter().zip(&key.keys) {
-        let subscript = if key_type == "address" { account_text(reader, *word) } else { short(&word.to_string()) };
+        let subscript = match key_type.as_str() {
+            "address" => account_text(reader, *word),
+            // Such a key is a hash.
+            _ if word.bit_len() > 192 => short(&format!("{word:#066x}")),
+            _ => short(&word.to_string()),
+        };
         name = name.replacen("[]", &format!("[{subscript}]"), 1);
     }
     name
 }
 
-fn value_text(reader: &Reader<'_>, term: TermId, value: U256) -> String {
+pub(crate) fn value_text(reader: &Reader<'_>, term: TermId, value: U256) -> String {
     match reader.terms.get(term).sort() {
         Sort::Account => account_text(reader, value),
         Sort::Flag => (!value.is_zero()).to_string(),
@@ -293,7 +298,7 @@ fn value_text(reader: &Reader<'_>, term: TermId, value: U256) -> String {
     }
 }
 
-fn account_text(reader: &Reader<'_>, word: U256) -> String {
+pub(crate) fn account_text(reader: &Reader<'_>, word: U256) -> String {
     let account = Address::from_word(word.into());
     reader.harness.name_of(account).unwrap_or_else(|| short(&account.to_string()))
 }

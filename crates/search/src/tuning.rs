@@ -47,8 +47,6 @@ tuning! {
     walk_weight: u32 = 30;
     /// Mutations of the last transaction of an entry when it is picked.
     mutations_per_entry: u32 = 16;
-    /// The mean number of steps between withdrawal attempts, once users have been paid.
-    withdraw_interval: u32 = 16;
     /// The maximum number of state-changing calls in a walk.
     max_walk: u32 = 6;
     /// The sequence length at which a state is no longer extended.

@@ -22,7 +22,7 @@ pub(super) enum Lexeme {
 pub(super) fn lexemes(text: &str) -> impl Iterator<Item = (Lexeme, Range<usize>)> {
     let mut end = 0;
     std::iter::from_fn(move || {
-        let rest = text[end..].trim_start_matches(|letter: char| letter.is_whitespace() || letter == '\u{feff}');
+        let rest = text[end..].trim_start();
         let token = Cursor::new(rest).slop();
         let mut length = token.len as usize;
         let lexeme = match token.kind {

@@ -2,9 +2,13 @@
 
 use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{Address, Bytes, Log, U256};
-use bellwether_evm::evm::selectors::{ERROR, PANIC};
+use bellwether_evm::evm::{
+    Status,
+    selectors::{ERROR, PANIC},
+};
 use bellwether_oracle::experiment::{Law, Place, Term};
 use bellwether_source::compile::Build;
+use bellwether_world::{harness::Harness, input::Sequence};
 use heck::ToUpperCamelCase;
 
 /// The most words of a revert string in the name of a test.
@@ -12,6 +16,7 @@ const MAX_WORDS: usize = 4;
 
 /// A condition that holds after the last call.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[expect(clippy::large_enum_variant, reason = "a test has few of them")]
 pub enum Assertion {
     /// Whether the call succeeds, and optionally its return or revert data.
     Ends(bool, Option<Bytes>),
@@ -24,11 +29,23 @@ pub enum Assertion {
     Emits(Vec<Log>),
     /// Of these events of the call, the one at this index matters.
     Event(Vec<Log>, usize),
-    /// The earlier calls that succeed now must succeed.
-    Prepared,
 }
 
 impl Assertion {
+    /// How the last call of a sequence ends, and what it leaves in the balance and the storage of the world's main contract.
+    pub fn of_run(harness: &Harness, sequence: &Sequence) -> Vec<Self> {
+        let (main, mut assertions) = (harness.calls.main().address, Vec::new());
+        harness.run(&mut harness.executor(), sequence, |step| {
+            let (succeeds, output) = (step.outcome.status == Status::Success, step.outcome.output.clone());
+            let changes = step.before.changes(step.after).into_iter().filter(|change| change.0 == main);
+            let balance = Some(step.after.balance(main)).filter(|balance| *balance != step.before.balance(main));
+            assertions = vec![Self::Ends(succeeds, Some(output).filter(|data| !data.is_empty()))];
+            assertions.extend(balance.map(|balance| Self::Balance(main, balance)));
+            assertions.extend(changes.map(|(account, slot, _, word)| Self::Stores(account, slot, word)));
+        });
+        assertions
+    }
+
     /// The error or event that it expects, as a part of an identifier.
     pub fn subject(&self, build: &Build) -> Option<String> {
         let name = match self {

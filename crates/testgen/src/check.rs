@@ -17,16 +17,19 @@ mod values;
 
 use super::{
     error::RegressionError,
-    model::{Check, ExpectedEnd, Statement},
+    model::{Check, Statement},
     replay::Replayed,
     write::Writer,
 };
 use bellwether_finding::Finding;
 use bellwether_oracle::experiment::{Change, Law};
+use bellwether_source::spec::Class;
 pub(super) use condition::is_clock;
 pub(super) use moved::MOVED_MESSAGE;
+pub(super) use output::error;
 pub(super) use pin::of_pins;
 use terms::Terms;
+use values::Expr;
 
 /// The check that the last call of a finding fails.
 pub(super) fn of_finding(
@@ -44,16 +47,17 @@ pub(super) fn of_finding(
     }
     let mut terms = Terms::new(writer, replayed);
     terms.prepare(finding, law);
-    let own = match law.effect() {
+    let mut own = match law.effect() {
         Some((effect, is_wanted)) => effect::check(&mut terms, finding, effect, is_wanted)?,
         None => comparison::check(&mut terms, law),
     };
-    let mut check = terms.around(own);
-    // A proxy that reverts for want of a value is not fixed.
-    if finding.proof.proxy_fault().is_some() && matches!(check.ending, ExpectedEnd::Any | ExpectedEnd::IfSucceeds(None))
-    {
-        check.ending = ExpectedEnd::Succeeds(None);
+    if let Some(term) = &law.only_if {
+        let Expr { code, class } = terms.term(term, terms.class(term).unwrap_or(Class::Unsigned));
+        let condition =
+            if class == Class::Bool { code } else { format!("{} != 0", Expr { code, class }.to(Class::Unsigned).code) };
+        own.after = vec![Statement::Block(format!("if ({condition})"), own.after)];
     }
+    let mut check = terms.around(own);
     check.after.extend(moved.statements);
     Ok(check)
 }

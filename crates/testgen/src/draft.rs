@@ -6,7 +6,6 @@ use super::{
     artifacts,
     error::RegressionError,
     framework::{CHEATCODES, Framework},
-    heir::{Heir, has_tests},
     inheriting, library,
     model::{Item, Statement, UPGRADE_HELPER, code_of, uses},
     old_version::{OldForm, OldVersionFile, Request},
@@ -30,6 +29,7 @@ use bellwether_syntax::tokens::{pragmas, tokens};
 use bellwether_world::{
     harness::Harness,
     input::{Instance, Origin, SetupStep, print::on_one_line},
+    world::foundry::has_tests,
 };
 use foundry_compilers::resolver::parse::SolData;
 use semver::{Version, VersionReq};
@@ -44,8 +44,6 @@ pub(super) const OLDEST: Version = Version::new(0, 7, 5);
 /// The oldest compiler whose contracts are imported: the first with `type(uint256).max`.
 const OLDEST_IMPORTED: Version = Version::new(0, 6, 8);
 
-const INHERITS_TESTS: &str = "for its setUp(), so those tests run here too.";
-
 /// Where and how a test is written.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Target<'a> {
@@ -59,16 +57,9 @@ pub(super) struct Target<'a> {
     pub(super) imports_types: bool,
     /// The test uses the project's forge-std.
     pub(super) uses_framework: bool,
-    /// The test inherits the test contract of its world even if that has tests, in place of repeating its setup.
-    pub(super) inherits_tests: bool,
     pub(super) old_form: OldForm,
     /// The texts of the files with old versions that the test file has so far.
     pub(super) old_versions: &'a [String],
-}
-
-/// Whether a file has generated tests that inherit other tests. Later ones join them.
-pub(super) fn inherits_tests(text: &str) -> bool {
-    text.contains(INHERITS_TESTS)
 }
 
 /// The surroundings of a test's functions.
@@ -88,6 +79,8 @@ pub(super) struct Functions<'a> {
     pub(super) test: Option<(&'a str, &'a [String], Vec<Statement>)>,
     /// The parameter of a fuzz test.
     pub(super) parameter: String,
+    /// The visibility and the modifiers of the test.
+    pub(super) attributes: String,
     /// The message of failing assertions.
     pub(super) message: &'a str,
 }
@@ -97,6 +90,10 @@ pub(super) struct Functions<'a> {
 pub(super) struct Draft {
     /// The id of the test's finding.
     pub(super) finding: Option<String>,
+    /// The test after which it stands, and one level of that test's indentation.
+    pub(super) model: Option<(String, String)>,
+    /// The number of its last statements at which it may fail. `None` if its setup fails.
+    pub(super) checked: Option<usize>,
     pub(super) pragmas: Vec<String>,
     pub(super) imports: Vec<Import>,
     /// The lines above the contract.
@@ -163,7 +160,7 @@ impl<'a> Target<'a> {
         };
         let framework = match parent {
             _ if !self.uses_framework => Framework::default(),
-            Some(parent) => Framework::of_contract(build, parent),
+            Some(parent) => Framework::of_contract(build, parent, self.is_in_place),
             None => Framework::of_project(self.project, &solc),
         };
         let imports_types = shares_compiler && (self.imports_types || is_wrapper);
@@ -216,15 +213,17 @@ impl Frame<'_> {
     /// Prints the functions, and gathers all that they use.
     pub(super) fn draft(&self, writer: &Writer<'_>, script: &Script, functions: Functions<'_>) -> Draft {
         let (harness, parent) = (writer.harness, inheriting::parent(writer.harness));
-        let (variable, interface) =
-            if parent.is_some() || self.framework.has_vm() { ("cheatcodes", "Cheatcodes") } else { ("vm", "Vm") };
+        let (variable, interface) = match &self.framework.own_interface {
+            Some(interface) => ("vm", interface.as_str()),
+            None if parent.is_some() || self.framework.has_vm() => ("cheatcodes", "Cheatcodes"),
+            None => ("vm", "Vm"),
+        };
         let rewrite = |code: &str| self.with_cheatcodes_of(variable, &read_from_environment(code));
         let message = mask(functions.message);
-        let catches_panics = self.solc >= Version::new(0, 8, 1);
         let printer = Printer {
             framework: &self.framework,
             message: &message,
-            catches_panics,
+
             has_unicode_literals: self.solc.minor >= 7,
             rewrite: &rewrite,
         };
@@ -241,7 +240,10 @@ impl Frame<'_> {
             Item {
                 name: name.to_owned(),
                 text: comment
-                    + &printer.function(&format!("function {name}({}) public{view}", functions.parameter), &body),
+                    + &printer.function(
+                        &format!("function {name}({}) {}{view}", functions.parameter, functions.attributes),
+                        &body,
+                    ),
             }
         });
         let upgrade = writer.upgrade.clone().map(|body| Item {
@@ -260,11 +262,15 @@ impl Frame<'_> {
         let visibility = if parent.is_some() { "private " } else { "" };
         let constant = format!("{interface} {visibility}constant {variable} = {interface}({CHEATCODE_ADDRESS})");
         let own = uses(&code, variable).then_some((variable, constant.as_str()));
-        let variables =
-            Vec::from_iter(own.into_iter().chain(writer.state_variables(&code)).map(|(name, declaration)| Item {
-                name: name.to_owned(),
-                text: String::from_iter(wrap::statement(4, declaration).iter().map(|line| format!("    {line}\n"))),
-            }));
+        let variables = Vec::from_iter(
+            own.filter(|_| self.framework.own_interface.is_none())
+                .into_iter()
+                .chain(writer.state_variables(&code))
+                .map(|(name, declaration)| Item {
+                    name: name.to_owned(),
+                    text: String::from_iter(wrap::statement(4, declaration).iter().map(|line| format!("    {line}\n"))),
+                }),
+        );
         code.extend(variables.iter().map(|variable| variable.text.as_str()));
         let is_called = |declaration: &&str| {
             let (name, parameters) = declaration.split_once('(').unwrap_or_default();
@@ -294,11 +300,9 @@ impl Frame<'_> {
             helpers,
             ..Draft::default()
         };
-        let heir = self.add_base(&mut draft, harness, parent, &code);
+        self.add_base(&mut draft, harness, parent, (&code, writer.has_quotes()));
         self.add_imports(&mut draft, writer, script, &code);
-        if let Some((heir, parent)) = heir.zip(parent) {
-            self.add_heir(&mut draft, heir, (&harness.build, parent));
-        }
+
         draft
     }
 
@@ -334,8 +338,13 @@ impl Frame<'_> {
             && tokens(code).iter().all(|token| !writes(token.text))
     }
 
-    /// Returns the heir that takes the place of a parent with tests.
-    fn add_base(&self, draft: &mut Draft, harness: &Harness, parent: Option<&Contract>, code: &str) -> Option<Heir> {
+    fn add_base(
+        &self,
+        draft: &mut Draft,
+        harness: &Harness,
+        parent: Option<&Contract>,
+        (code, is_edited): (&str, bool),
+    ) {
         let build = &harness.build;
         let Some(parent) = parent else {
             if self.framework.has_vm() {
@@ -345,7 +354,7 @@ impl Frame<'_> {
                     .push(Import::Names(names.map(str::to_owned).collect(), "\"forge-std/Test.sol\"".to_owned()));
                 draft.base = Some("Test".to_owned());
             }
-            return None;
+            return;
         };
         let sources = build.imported_by(parent.source);
         let errors =
@@ -357,35 +366,18 @@ impl Frame<'_> {
             let declared = sources.iter().flat_map(|id| &build.source(*id).semantics.declarations.contracts);
             draft.in_scope = declared.map(|it| it.name.clone()).collect();
             (draft.contract, draft.is_in_place) = (parent.name.clone(), true);
-            return None;
+            return;
         }
-        if has_tests(parent)
-            && !self.target.inherits_tests
-            && let Some(heir) = Heir::of(build, parent, code)
-        {
-            return Some(heir);
-        }
-        draft.imports.push(Import::Names(vec![parent.name.clone()], self.import_path(build.source(parent.source))));
+        // Kept statements may use any name of the parent's file.
+        let words = BTreeSet::from_iter(tokens(code).into_iter().filter(|it| it.is_word()).map(|it| it.text));
+        let used = words
+            .into_iter()
+            .filter(|word| is_edited && uses(code, word) && build.semantics().is_visible(parent.source, word));
+        let names = BTreeSet::from_iter(used.chain([parent.name.as_str()]).map(str::to_owned));
+        draft.imports.push(Import::Names(names.into_iter().collect(), self.import_path(build.source(parent.source))));
         draft.base = Some(parent.name.clone());
-        draft.comment.extend(has_tests(parent).then(|| format!("It inherits {} {INHERITS_TESTS}", parent.name)));
-        None
-    }
-
-    fn add_heir(&self, draft: &mut Draft, mut heir: Heir, (build, parent): (&Build, &Contract)) {
-        for import in &draft.imports {
-            if let Import::Names(names, _) = import {
-                heir.imported.retain(|name| !names.contains(name));
-            }
-        }
-        let path = self.import_path(build.source(parent.source));
-        draft.imports.insert(0, Import::Names(heir.imported.into_iter().collect(), path));
-        draft.base = Some(heir.bases).filter(|bases| !bases.is_empty());
-        if !heir.members.is_empty() {
-            draft.comment.push(format!(
-                "It repeats the setup of {}, whose tests would run here too if it were a base.",
-                parent.name
-            ));
-            draft.set_up = Some(Item { name: "setUp".to_owned(), text: heir.members + "\n" });
+        if has_tests(parent) {
+            draft.comment.push(format!("It inherits {} for its setUp(), so those tests run here too.", parent.name));
         }
     }
 
@@ -395,7 +387,9 @@ impl Frame<'_> {
         let mut by_path: BTreeMap<String, Vec<String>> = BTreeMap::new();
         for (name, provider) in &writer.types.borrow().imports {
             match provider {
-                _ if !uses(code, name) || draft.base.as_ref() == Some(name) => {}
+                _ if !uses(code, name)
+                    || draft.imports.iter().any(|it| matches!(it, Import::Names(names, _) if names.contains(name))) => {
+                }
                 Provider::Source(id) if Some(*id) == wrapper => {}
                 Provider::Source(id) => {
                     by_path.entry(self.import_path(build.source(*id))).or_default().push(name.clone());

@@ -14,6 +14,12 @@ pub enum RegressionError {
         /// Why the bug is not observable.
         why: &'static str,
     },
+    /// A unit test of the project fails because of the finding.
+    #[error("{test} already fails because of this, so it needs no second test")]
+    AlreadyFails {
+        /// The name of that test.
+        test: String,
+    },
     /// The file exists, and another test cannot be added to it.
     #[error("{path} cannot take another test: it {why}; fix it, or move it away so that a new one is written")]
     Existing {

@@ -6,9 +6,6 @@ use bellwether_syntax::{
     tokens::{Token, tokens},
 };
 
-/// How the names of tests ended up to 95989edc, for the findings whose tests are now written in another way.
-const FORMER_NAMES: [&str; 2] = ["_keepsAnnotation", "_keepsLayout"];
-
 /// A test file that exists.
 #[derive(Debug)]
 pub(super) struct Existing<'a> {
@@ -66,12 +63,10 @@ impl<'a> Existing<'a> {
         Some(&tests.find(|test| test.function.is_some_and(is_twin))?.name)
     }
 
-    /// The name of the test that an earlier release wrote for a finding. Such a test has another body than the `wanted` one. Up to
-    /// 5e34eea8 its comment differs too, and later its name.
-    pub(super) fn earlier_test(&self, finding: &str, wanted: &str) -> Option<&'a str> {
-        let has_former_name = |name: &&str| *name != wanted && FORMER_NAMES.iter().any(|former| name.ends_with(former));
-        let of_later_release = self.test_after(&format!("Bellwether finding {finding}:")).filter(has_former_name);
-        self.test_after(&format!("// Finding {finding}:")).or(of_later_release)
+    /// The name of the test whose comment names a finding. Up to 5e34eea8, that comment had another form.
+    pub(super) fn earlier_test(&self, finding: &str) -> Option<&'a str> {
+        self.test_after(&format!("Bellwether finding {finding}:"))
+            .or_else(|| self.test_after(&format!("// Finding {finding}:")))
     }
 
     /// The name of the function that follows a comment.
@@ -95,6 +90,19 @@ impl<'a> Existing<'a> {
         let rest = self.text[token.end()..].split_inclusive('\n').next().unwrap_or_default();
         let is_free = rest.ends_with('\n') && (rest.trim().is_empty() || rest.trim_start().starts_with("//"));
         token.end() + if is_free { rest.len() } else { 0 }
+    }
+
+    /// The offset of the line after a function, if that ends its line.
+    pub(super) fn after_function(&self, contract: &ContractOutline, name: &str) -> Option<usize> {
+        let span = contract.members.iter().find(|member| member.name == name)?.function?;
+        let offset = self.after_line_of(self.within(span).last()?);
+        self.text[..offset].ends_with('\n').then_some(offset)
+    }
+
+    /// One level of a contract's indentation, if its first function starts a line.
+    pub(super) fn indent_of(&self, contract: &ContractOutline) -> Option<&str> {
+        let start = contract.members.iter().find_map(|member| member.function)?.start as usize;
+        self.text[..start].rsplit('\n').next().filter(|line| !line.is_empty() && line.trim().is_empty())
     }
 
     /// The offset at which a contract takes more state variables: after its last one before any function.

@@ -71,6 +71,8 @@ pub(super) const CHEATCODES: [&str; 41] = [
 /// The names that a test contract inherits.
 #[derive(Debug, Default)]
 pub(super) struct Framework {
+    /// The interface of the test contract's `vm`, if the test file declares it, and so can extend it.
+    pub(super) own_interface: Option<String>,
     helpers: BTreeSet<String>,
     /// The functions of the inherited `vm`; empty if there is none.
     cheatcodes: BTreeSet<String>,
@@ -100,10 +102,13 @@ impl Framework {
     }
 
     /// What a test contract of the project inherits from its dependencies.
-    pub(super) fn of_contract(build: &Build, contract: &Contract) -> Self {
+    pub(super) fn of_contract(build: &Build, contract: &Contract, is_in_place: bool) -> Self {
         let (mut framework, semantics) = (Self::default(), build.semantics());
         let bases = semantics.bases_of(contract);
-        let inherited = Vec::from_iter(bases.iter().map(|(source, _)| *source).filter(|id| build.source(*id).foreign));
+        let mut inherited =
+            Vec::from_iter(bases.iter().map(|(source, _)| *source).filter(|id| build.source(*id).foreign));
+        let declares_vm = is_in_place && build.source(contract.source).semantics.contract("Vm").is_some();
+        inherited.retain(|id| !declares_vm || *id != contract.source);
         let is_vm = |member: Tree<'_>| member.name() == "vm" && member.ty() == "contract Vm";
         let has_vm =
             semantics.view(contract).members().any(|member| inherited.contains(&member.source()) && is_vm(member));
@@ -113,6 +118,22 @@ impl Framework {
             if inherited.contains(&id) || is_used("/Vm.sol") || is_used("/StdError.sol") {
                 framework.read(&source.text);
             }
+        }
+        // A project without forge-std declares the cheatcodes that it uses.
+        let own_vm = semantics.view(contract).members().find(|member| member.name() == "vm" && !has_vm);
+        let name = own_vm.and_then(|vm| vm.ty().strip_prefix("contract "));
+        let mut interfaces =
+            build.imported_by(contract.source).into_iter().flat_map(|id| semantics.tree(id).definitions());
+        match interfaces.find(|it| Some(it.name()) == name) {
+            Some(interface) if is_in_place && interface.source() == contract.source => {
+                framework.own_interface = Some(interface.name().to_owned());
+            }
+            // It may lack an overload of `expectRevert`.
+            Some(interface) if own_vm.is_some_and(|vm| !vm.is_private()) => {
+                let names = interface.definitions().map(Tree::name).filter(|name| *name != "expectRevert");
+                framework.cheatcodes.extend(names.map(str::to_owned));
+            }
+            _ => {}
         }
         framework
     }

@@ -2,9 +2,11 @@
 
 use super::{
     assertion::Assertion,
-    draft::{Draft, Target, inherits_tests},
+    draft::{Draft, Target},
     error::RegressionError,
-    inheriting, library,
+    inheriting::host_of,
+    library,
+    nearest::Subject,
     old_version::{self, OldForm},
     placement::{file, place},
     plan::Plan,
@@ -17,7 +19,10 @@ use bellwether_world::{
     harness::Harness,
     input::{Sequence, Setup},
 };
-use std::path::{Path, PathBuf};
+use std::{
+    path::{Path, PathBuf},
+    sync::Arc,
+};
 
 /// The file name used to verify a test whose destination is outside the project.
 pub(super) const OUTSIDE: &str = "Outside.bellwether.t.sol";
@@ -41,7 +46,7 @@ pub struct TestFiles {
 
 /// The request for a test that replays a sequence, and checks `assertions` after the last call.
 pub struct Pin<'a> {
-    pub calls: (&'a Harness, &'a Sequence),
+    pub calls: (&'a Arc<Harness>, &'a Sequence),
     /// The wanted name, and a description of the behaviour.
     pub titles: (String, String),
     pub assertions: &'a [Assertion],
@@ -61,25 +66,21 @@ pub struct FileChange {
 }
 
 /// A finding as a Solidity test.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct GeneratedTest {
     /// The name of its function.
     pub name: String,
     /// The test file, then each other file that changes. Empty if the file has the test already.
     pub changes: Vec<FileChange>,
+    /// The number of its last statements at which it may fail, if that is known.
+    pub checked: Option<usize>,
+    /// Whether it is an edit of one of the project's tests.
+    pub is_edit: bool,
 }
 
 /// The project's own test file that sets up the world of a finding, if its test can join the contract there.
 pub fn host_path(finding: &Finding, project: &Project) -> Option<PathBuf> {
     host_of(&finding.harness, project).filter(|_| finding.proof.shared_slot().is_none())
-}
-
-/// The project's own test file that sets up a world, if a test can join the contract there.
-pub fn host_of(harness: &Harness, project: &Project) -> Option<PathBuf> {
-    let source = harness.build.source(inheriting::parent(harness).filter(|_| !harness.is_scripted())?.source);
-    let is_own = source.is_test && source.path.starts_with(&project.root) && project.may_write_test(&source.path);
-    let is_library = project.libraries.iter().any(|folder| source.path.starts_with(folder));
-    (is_own && !is_library).then(|| source.path.clone())
 }
 
 impl TestFiles {
@@ -113,14 +114,14 @@ impl TestFiles {
         self.adds_fuzz_test
     }
 
-    /// The shrunk test of a finding with ordinary amounts and with its own, then that with an old version as bytecode, then the same in all
+    /// The edit of the nearest test, then the shrunk test of the finding, then that with an old version as bytecode, then the same in all
     /// of the fuzzer's world, then one that imports nothing, then one that checks effects in place of an annotation. None has been compiled. If the file has one of them already, that is the only result.
     ///
     /// # Errors
     ///
     /// If a test cannot see the bug, or the file cannot take one.
-    pub fn drafts(&self, finding: &Finding, project: &Project) -> Result<Vec<GeneratedTest>, RegressionError> {
-        let mut drafts = Vec::from_iter(self.in_each_style(finding, project)?.into_iter().flatten());
+    pub fn drafts(&self, subject: &Subject, project: &Project) -> Result<Vec<GeneratedTest>, RegressionError> {
+        let mut drafts = Vec::from_iter(self.in_each_style(subject, project)?.into_iter().flatten());
         drafts.dedup();
         Ok(drafts.iter().find(|draft| draft.changes.is_empty()).cloned().map_or(drafts, |present| vec![present]))
     }
@@ -128,27 +129,34 @@ impl TestFiles {
     /// The six [`drafts`](Self::drafts), as far as they can be written.
     fn in_each_style(
         &self,
-        finding: &Finding,
+        Subject { finding, edit, .. }: &Subject,
         project: &Project,
     ) -> Result<[Option<GeneratedTest>; 6], RegressionError> {
+        let model = edit.as_ref().and_then(|edit| edit.model.as_ref());
+        if let Some(model) = model.filter(|model| model.fails_alike && finding.proof.annotation().is_none()) {
+            return Err(RegressionError::AlreadyFails { test: model.name.clone() });
+        }
         let target = self.target(Some(&finding.harness), project);
         let whole = Plan::new(finding)?.or_by_effects(target);
         let shrunk = self.shrunk(&whole, finding, target)?;
-        let ordinary = whole.with_ordinary_amounts().and_then(|finding| {
-            self.shrunk(&Plan::new(&finding).ok()?.or_by_effects(target), &finding, target).ok()?
-        });
+        let edits = edit
+            .iter()
+            .filter(|_| !self.adds_fuzz_test)
+            .flat_map(|edit| [Some(edit.clone()), edit.with_last_unrolled().map(Arc::new)]);
+        let edited = edits.flatten().find_map(|edit| self.placed(&whole.edited(edit).draft(target).ok()?).ok());
+        let edited = edited.map(|test| GeneratedTest { is_edit: model.is_some(), ..test });
         let old_form = if target.old_form == OldForm::Source { OldForm::Bytecode } else { target.old_form };
         let target = Target { old_form, ..target };
         let as_bytecode = finding.harness.upgraded_from().and_then(|_| self.shrunk(&whole, finding, target).ok()?);
         if self.adds_fuzz_test {
-            let drafts = [ordinary, shrunk, as_bytecode, None, None, None];
+            let drafts = [edited, shrunk, as_bytecode, None, None, None];
             return if drafts.iter().any(Option::is_some) { Ok(drafts) } else { Err(NO_FUZZ_TEST) };
         }
         let by_effects = whole.by_effects().and_then(|plan| self.shrunk(&plan, finding, target).ok()?);
-        let target = Target { inherits_tests: true, ..target };
+
         let [typed, plain] = [target, Target { imports_types: false, uses_framework: false, ..target }]
             .map(|target| whole.draft(target).and_then(|it| self.placed(&it)).ok());
-        Ok([ordinary, shrunk, as_bytecode, typed, plain, by_effects])
+        Ok([edited, shrunk, as_bytecode, typed, plain, by_effects])
     }
 
     /// The shrunk test of a plan. `None` if a fuzz test is wanted beside it, and there is none.
@@ -187,7 +195,6 @@ impl TestFiles {
             is_self_contained,
             imports_types: true,
             uses_framework: true,
-            inherits_tests: self.text.as_deref().is_some_and(inherits_tests),
         }
     }
 
@@ -199,7 +206,7 @@ impl TestFiles {
                 let placed = place(text, draft, false);
                 let placed = placed.map_err(|why| RegressionError::Existing { path: self.path.clone(), why })?;
                 if placed.insertions.is_empty() {
-                    return Ok(GeneratedTest { name: placed.name, changes: Vec::new() });
+                    return Ok(GeneratedTest { name: placed.name, ..GeneratedTest::default() });
                 }
                 (placed.name.clone(), placed.apply(text))
             }
@@ -216,7 +223,7 @@ impl TestFiles {
         if let Some(file) = &draft.old_version {
             changes.extend(file.text.clone().map(|after| FileChange { path: file.path.clone(), before: None, after }));
         }
-        Ok(GeneratedTest { name, changes })
+        Ok(GeneratedTest { name, changes, checked: draft.checked, is_edit: false })
     }
 
     /// Takes over the changes of a test.
@@ -246,14 +253,19 @@ impl TestFiles {
     ///
     /// If the calls cannot be written, or the file cannot take a test.
     pub fn pin(&mut self, pin: Pin<'_>, project: &Project) -> Result<GeneratedTest, RegressionError> {
-        let (plan, target) =
-            (Plan::pinning(pin.calls, pin.titles, pin.assertions)?, self.target(Some(pin.calls.0), project));
-        let draft = if pin.is_shrunk {
-            plan.shrunk_draft(target)
-        } else {
-            plan.draft(Target { inherits_tests: true, ..target })
+        let (plan, target) = (
+            Plan::pinning((pin.calls.0, pin.calls.1), pin.titles, pin.assertions)?,
+            self.target(Some(pin.calls.0), project),
+        );
+        let draft = match pin.is_shrunk {
+            true => {
+                let (plain, shrunk) = plan.shrunk_with_plan(target)?;
+                let quoted = shrunk.and_then(|plan| plan.with_quotes(pin.calls.0)?.draft(target).ok());
+                quoted.unwrap_or(plain)
+            }
+            false => plan.draft(target)?,
         };
-        let test = self.placed(&draft?)?;
+        let test = self.placed(&draft)?;
         self.apply(&test);
         Ok(test)
     }
@@ -265,7 +277,7 @@ impl TestFiles {
         project.may_write_test(&self.path).then(|| self.changes(file(&draft), &draft.mocks))
     }
 
-    /// The first of the [`drafts`](Self::drafts) that compiles and fails because of the finding.
+    /// The first of the [`drafts`](Self::drafts) that compiles and fails because of the finding. One that does so only at its own addresses comes last.
     ///
     /// # Errors
     ///
@@ -273,7 +285,7 @@ impl TestFiles {
     pub fn verified(
         &self,
         drafts: Vec<GeneratedTest>,
-        finding: &Finding,
+        subject: &Subject,
         project: &Project,
         compiler: &mut Compiler,
     ) -> Result<(GeneratedTest, Verified), VerifyError> {
@@ -282,13 +294,13 @@ impl TestFiles {
         if !self.path.starts_with(&project.root) {
             let inside = Self::read(&project.root.join(OUTSIDE), project, |_| Ok::<_, VerifyError>(None))?;
             let inside = Self { adds_fuzz_test: self.adds_fuzz_test, ..inside };
-            let styles = [self, &inside].map(|files| files.in_each_style(finding, project));
+            let styles = [self, &inside].map(|files| files.in_each_style(subject, project));
             let [outside, inside] =
                 styles.map(|style| style.map_err(|error| VerifyError::OtherFailure(error.to_string())));
             twins.extend(outside?.into_iter().zip(inside?).filter_map(|(outside, inside)| outside.zip(inside)));
         }
         let old_paths = Vec::from_iter((1..=self.old_versions.len()).map(|it| old_version::path_of(&self.path, it)));
-        let mut error = VerifyError::Green;
+        let (mut error, mut brittle) = (VerifyError::Green, None);
         for draft in drafts {
             let checked = twins.iter().find(|(outside, _)| *outside == draft).map_or(&draft, |(_, inside)| inside);
             let mut files = Vec::from_iter(checked.changes.iter().map(|change| (&*change.path, &*change.after)));
@@ -305,9 +317,10 @@ impl TestFiles {
             let verified = if files.is_empty() {
                 Ok(Verified::Red)
             } else {
-                verify(finding, project, compiler, &files, &checked.name)
+                verify(&subject.finding, project, compiler, &files, (&checked.name, checked.checked))
             };
             match verified {
+                Ok(Verified::RedAtTheseAddresses) => brittle = brittle.or(Some((draft, Verified::RedAtTheseAddresses))),
                 Ok(verified) => return Ok((draft, verified)),
                 Err(rejected) => {
                     tracing::debug!(test = draft.name, "a draft is rejected: {rejected}");
@@ -315,6 +328,6 @@ impl TestFiles {
                 }
             }
         }
-        Err(error)
+        brittle.ok_or(error)
     }
 }

@@ -5,13 +5,20 @@ use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Call, CallTarget, DEFAULT_SENDER, Snapshot, Status, TEST_ADDRESS};
 use bellwether_finding::{Finding, shows};
 use bellwether_oracle::oracle::{self, OracleSet};
-use bellwether_source::compile::{Build, Contract, ContractId};
+use bellwether_source::{
+    compile::{Build, Contract, ContractId},
+    project::Project,
+};
 use bellwether_syntax::Tree;
 use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{CallId, Sequence, SetupStep},
+    world::foundry::has_tests,
 };
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::{
+    collections::{BTreeMap, BTreeSet, VecDeque},
+    path::PathBuf,
+};
 
 /// The test contract that the test of a finding inherits, if any.
 pub(super) fn parent(harness: &Harness) -> Option<&Contract> {
@@ -134,6 +141,7 @@ pub(super) fn getters(
                 value: U256::ZERO,
                 moment: state.moment(),
                 gas_limit: None,
+                is_batched: false,
                 scripted: None,
             };
             let outcome = executor.execute(state, &call);
@@ -148,4 +156,26 @@ pub(super) fn getters(
         }
     }
     found
+}
+
+/// The project's own test file that sets up a world, if a test can join the contract there. In a base of other test contracts, it
+/// would run once for each.
+pub fn host_of(harness: &Harness, project: &Project) -> Option<PathBuf> {
+    if harness.is_scripted() {
+        return None;
+    }
+    let build = &harness.build;
+    let host = parent(harness)?;
+    let is_heir = |other: &Contract| {
+        other.name != host.name
+            && !build.source(other.source).is_generated_test()
+            && build.semantics().inherits(other, host.source, &host.name)
+    };
+    if !has_tests(host) && build.contracts.iter().any(|other| is_heir(other)) {
+        return None;
+    }
+    let source = build.source(host.source);
+    let is_own = source.is_test && source.path.starts_with(&project.root) && project.may_write_test(&source.path);
+    let is_library = project.libraries.iter().any(|folder| source.path.starts_with(folder));
+    (is_own && !is_library).then(|| source.path.clone())
 }

@@ -1,10 +1,10 @@
 //! A [`RegressionTest`] is a finding as a Solidity test: it runs under `forge test` as it is, fails while the bug
-//! exists, and passes once it is gone. Changes to the test file are returned; no file is written.
+//! exists, and passes with the likely fix. For another fix, [`finish`] completes it. Changes to the test file are returned; no file is written.
 //!
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
 mod abi;
-mod amounts;
+
 mod artifacts;
 mod assertion;
 mod check;
@@ -12,24 +12,28 @@ mod draft;
 mod effects;
 mod error;
 mod existing;
+mod finish;
 mod framework;
 mod fuzzed_amount;
 mod generate;
-mod heir;
+
 mod inheriting;
 mod last_step;
 mod law;
 mod library;
 mod model;
+mod nearest;
 mod observed;
 mod old_version;
+mod outcome;
 mod own_proxy;
 mod placement;
 mod plan;
 mod print;
+mod progress;
 mod replay;
 mod restate;
-mod round_numbers;
+
 pub mod scaffold;
 mod script;
 mod secrets;
@@ -48,7 +52,10 @@ use bellwether_source::{compile::Compiler, project::Project};
 use bellwether_world::{harness::Harness, input::Sequence};
 use draft::Target;
 pub use error::RegressionError;
-pub use generate::{FileChange, GeneratedTest, Pin, TestFiles, host_of, host_path};
+pub use finish::{Finished, finish, run_test};
+pub use generate::{FileChange, GeneratedTest, Pin, TestFiles, host_path};
+pub use inheriting::host_of;
+pub use nearest::Subject;
 pub use placement::TestChange;
 use plan::Plan;
 use std::path::{Path, PathBuf};
@@ -87,7 +94,7 @@ impl RegressionTest {
             return inside.verify(finding, project, None, compiler);
         }
         let text = self.change.apply(existing.unwrap_or_default());
-        verify::verify(finding, project, compiler, &[(&self.path, &text)], &self.name)
+        verify::verify(finding, project, compiler, &[(&self.path, &text)], (&self.name, None))
     }
 }
 
@@ -177,7 +184,7 @@ fn self_contained(
         is_self_contained: true,
         imports_types: true,
         uses_framework,
-        inherits_tests: existing.is_some_and(draft::inherits_tests),
+
         old_form: old_version::OldForm::Inline,
         old_versions: &[],
     };

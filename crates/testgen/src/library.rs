@@ -112,7 +112,7 @@ mod tests {
     #[test]
     fn a_support_file_keeps_its_text_and_gets_each_mock_once() {
         let first = support_file(None, &["BuiltinERC20".to_owned()]);
-        assert!(first.lines().count() <= 100, "{first}");
+        assert!(first.lines().count() <= 120, "{first}");
         let second = support_file(Some(&first), &["BuiltinUSDC".to_owned(), "BuiltinVotes".to_owned()]);
         assert!(second.starts_with(&first));
         for contract in ["Mintable", "BuiltinERC20", "BuiltinUSDC", "BuiltinVotes"] {

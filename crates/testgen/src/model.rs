@@ -19,7 +19,8 @@ pub(super) enum Statement {
     AssertWith(Claim, String),
     /// A loop with its head, or a scope with an empty one.
     Block(String, Vec<Statement>),
-    Try(Box<Try>),
+    /// A statement of the project's tests, as it is written there.
+    Quoted(String),
 }
 
 /// The declaration of variables for some of a call's results: `(, uint256 end,) = locked(owner)`.
@@ -28,19 +29,6 @@ pub(super) struct Destructuring {
     /// The type and the name of each result's variable; `None` for a result that is left out.
     pub(super) variables: Vec<Option<String>>,
     pub(super) call: String,
-}
-
-/// A `try` statement.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct Try {
-    pub(super) call: String,
-    /// The declaration of the result.
-    pub(super) returns: Option<String>,
-    pub(super) body: Vec<Statement>,
-    /// The panic code that must not occur.
-    pub(super) rejected_panic: Option<u64>,
-    /// Whether a revert would be a fix, which a comment then says.
-    pub(super) may_be_fix: bool,
 }
 
 /// What an assertion requires.
@@ -66,6 +54,10 @@ pub(super) struct TestStep {
     pub(super) act: Vec<Statement>,
     /// Whether `act` makes more calls than one `vm.prank` covers.
     pub(super) has_several_calls: bool,
+    /// Whether it makes no call, so that any prank may be on.
+    pub(super) has_no_sender: bool,
+    /// The sender of a prank that `act` leaves open.
+    pub(super) opens_prank: Option<String>,
     /// Statements that follow the prank.
     pub(super) then: Vec<Statement>,
 }
@@ -89,23 +81,22 @@ pub(super) struct Check {
 }
 
 /// How the last call must end. A type is that of a variable `result`, which holds the first return value.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum ExpectedEnd {
     Succeeds(Option<String>),
     /// With this error, or with any.
     Reverts(Option<ExpectedError>),
-    /// In any way but with this panic code.
-    NoPanic(u64),
-    /// In any way.
-    #[default]
-    Any,
-    /// In any way, and the assertions apply only after a success.
-    IfSucceeds(Option<String>),
     /// In any way, and the assertions read these variables.
     Captured {
         success: bool,
         output: bool,
     },
+}
+
+impl Default for ExpectedEnd {
+    fn default() -> Self {
+        Self::Succeeds(None)
+    }
 }
 
 /// The data with which a call must revert.
@@ -205,7 +196,7 @@ impl Statement {
                 call: change(call),
             }),
             Self::Block(head, body) => Self::Block(change(head), all(body)),
-            Self::Try(it) => Self::Try(Box::new(Try { call: change(&it.call), body: all(&it.body), ..*it.clone() })),
+            Self::Quoted(code) => Self::Quoted(change(code)),
         }
     }
 
@@ -213,11 +204,10 @@ impl Statement {
     fn code(&self) -> String {
         match self {
             Self::Blank | Self::Comment(_) => String::new(),
-            Self::Simple(code) => code.clone(),
+            Self::Simple(code) | Self::Quoted(code) => code.clone(),
             Self::Tuple(declaration) => declaration.code(),
             Self::Assert(claim) | Self::AssertWith(claim, _) => claim.code(),
             Self::Block(head, body) => format!("{head} {}", code_of(body)),
-            Self::Try(it) => format!("{} {}", it.call, code_of(&it.body)),
         }
     }
 }

@@ -40,8 +40,7 @@ impl Observed<'_> {
         let mut values = Vec::from_iter(slots.chain(output).chain(pinned).map(Some));
         for law in self.laws {
             values.extend(run.of_law(executor, law));
-            let excuses = law.unless.iter();
-            values.extend(excuses.map(|excuse| Some(U256::from(run.value(executor, &excuse.term)? < excuse.below))));
+            values.extend(law.only_if.iter().map(|term| Some(U256::from(run.value(executor, term)?.is_zero()))));
         }
         values
     }
@@ -55,7 +54,15 @@ impl Ended<'_> {
             let target = CallTarget::Account(contract, data.into());
             let outcome = executor.execute(
                 state,
-                &Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment, gas_limit: None, scripted: None },
+                &Call {
+                    sender: DEFAULT_SENDER,
+                    target,
+                    value: U256::ZERO,
+                    moment,
+                    gas_limit: None,
+                    is_batched: false,
+                    scripted: None,
+                },
             );
             words(&outcome.output).nth(index).filter(|_| outcome.status == Status::Success)
         });
@@ -113,11 +120,9 @@ impl Ended<'_> {
             Assertion::Event(_, at) => {
                 logs.get(*at).into_iter().flat_map(of_log).map(|word| self.unmoved(word)).collect()
             }
-            Assertion::Ends(_, None)
-            | Assertion::Balance(..)
-            | Assertion::Stores(..)
-            | Assertion::Holds(_)
-            | Assertion::Prepared => Vec::new(),
+            Assertion::Ends(_, None) | Assertion::Balance(..) | Assertion::Stores(..) | Assertion::Holds(_) => {
+                Vec::new()
+            }
         }
     }
 }

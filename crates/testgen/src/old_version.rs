@@ -158,7 +158,7 @@ fn flattened(request: &Request<'_>, build: &Build, copied: &[SourceId], title: &
             body.replace_range(range, "");
         }
         let lines = Vec::from_iter(body.lines().filter(|line| !line.contains("SPDX-License-Identifier")));
-        bodies.push(lines.join("\n").trim_matches(['\n', '\u{feff}']).to_owned());
+        bodies.push(lines.join("\n").trim_matches('\n').to_owned());
     }
     let mut code = bodies.join("\n\n");
     for contract in copied.iter().flat_map(|id| &build.source(*id).semantics.declarations.contracts) {

@@ -45,6 +45,13 @@ pub(super) struct Placed {
 }
 
 impl Placed {
+    fn with_line_ends_of(mut self, text: &str) -> Self {
+        for (_, inserted) in self.insertions.iter_mut().filter(|_| text.contains("\r\n")) {
+            *inserted = inserted.replace('\n', "\r\n");
+        }
+        self
+    }
+
     pub(super) fn apply(&self, existing: &str) -> String {
         let mut text = existing.to_owned();
         self.insertions.iter().rev().for_each(|(offset, inserted)| text.insert_str(*offset, inserted));
@@ -73,18 +80,14 @@ pub(super) fn file(draft: &Draft) -> String {
 /// The problem, as a verb phrase about the file.
 pub(super) fn place(text: &str, draft: &Draft, is_one_insertion: bool) -> Result<Placed, String> {
     let existing = Existing::read(text)?;
-    let wanted = draft.test.as_ref().map_or("", |test| &test.name);
-    if let Some(name) = draft.finding.as_ref().and_then(|id| existing.earlier_test(id, wanted)) {
+    if let Some(name) = draft.finding.as_ref().and_then(|id| existing.earlier_test(id)) {
         return Ok(Placed { name: name.to_owned(), insertions: Vec::new() });
     }
     let mut placed = insert(&existing, text, draft.clone(), true)?;
     if is_one_insertion && placed.insertions.len() > 1 {
         placed = insert(&existing, text, draft.clone(), false)?;
     }
-    for (_, inserted) in placed.insertions.iter_mut().filter(|_| text.contains("\r\n")) {
-        *inserted = inserted.replace('\n', "\r\n");
-    }
-    Ok(placed)
+    Ok(placed.with_line_ends_of(text))
 }
 
 fn insert(existing: &Existing<'_>, text: &str, mut draft: Draft, may_share: bool) -> Result<Placed, String> {
@@ -120,8 +123,14 @@ fn insert(existing: &Existing<'_>, text: &str, mut draft: Draft, may_share: bool
         };
         let variables = String::from_iter(draft.variables.iter().filter(is_new).map(|variable| variable.text.as_str()));
         let (offset, gap) = existing.end_of(host);
-        let members = spaced(std::iter::once(&test).chain(draft.helpers.iter().filter(is_new)));
-        insertions.extend([(existing.after_variables(host), variables), (offset, format!("{gap}{members}"))]);
+        let model =
+            draft.model.as_ref().and_then(|(name, indent)| Some((existing.after_function(host, name)?, indent)));
+        let own = std::iter::once(&test).filter(|_| model.is_none());
+        let members = spaced(own.chain(draft.helpers.iter().filter(is_new)));
+        let members = reindented(&members, existing.indent_of(host).unwrap_or("    "));
+        insertions.push((existing.after_variables(host), variables));
+        insertions.extend(model.map(|(offset, indent)| (offset, format!("\n{}", reindented(&test.text, indent)))));
+        insertions.extend((!members.is_empty()).then(|| (offset, format!("{gap}{members}"))));
     } else {
         draft.contract = numbered(&draft.contract, "").find(|it| !existing.mentions(it)).unwrap_or_default();
         draft.test = Some(test);
@@ -132,6 +141,26 @@ fn insert(existing: &Existing<'_>, text: &str, mut draft: Draft, may_share: bool
     insertions.retain(|(_, text)| !text.is_empty());
     insertions.sort_by_key(|(offset, _)| *offset);
     Ok(Placed { name, insertions })
+}
+
+/// A file with the imports and the cheatcodes that a draft needs, but without its test.
+///
+/// # Errors
+///
+/// As [`place`].
+pub(super) fn with_imports_and_cheatcodes(text: &str, draft: &Draft) -> Result<String, String> {
+    let existing = Existing::read(text)?;
+    let mut insertions = vec![(existing.after_imports(), imports(&draft.imports, Some(&existing)))];
+    if let Some((cheatcodes, host)) = draft.cheatcodes.as_ref().zip(existing.contract(&draft.contract)) {
+        let is_new = |it: &&Item| host.members.iter().all(|member| member.name != it.name);
+        let variables = draft.variables.iter().filter(is_new).map(|variable| variable.text.as_str());
+        insertions.push((existing.after_variables(host), variables.collect()));
+        let interface =
+            existing.contract(&cheatcodes.name).map(|interface| extension(&existing, interface, cheatcodes));
+        insertions.push(interface.unwrap_or_else(|| (text.len(), format!("\n{}", cheatcodes.item().text))));
+    }
+    insertions.sort_by_key(|(offset, _)| *offset);
+    Ok(Placed { name: String::new(), insertions }.with_line_ends_of(text).apply(text))
 }
 
 /// The insertion of the functions that an interface lacks. Overloads are told apart by their first parameter.
@@ -204,6 +233,15 @@ fn imports(imports: &[Import], existing: Option<&Existing<'_>>) -> String {
             .then(|| format!("import {path} as {}; // For vm.getCode.\n", aliases.next().unwrap_or_default())),
     };
     imports.iter().filter_map(directive).collect()
+}
+
+/// A text with another unit in place of each four leading spaces.
+fn reindented(text: &str, indent: &str) -> String {
+    let line = |line: &str| {
+        let rest = line.trim_start_matches("    ");
+        indent.repeat((line.len() - rest.len()) / 4) + rest
+    };
+    text.split_inclusive('\n').map(line).collect()
 }
 
 /// Items, each after a blank line.

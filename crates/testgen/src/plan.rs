@@ -1,5 +1,6 @@
 //! A [`Plan`] is the content of a test before it is written: a shrunk script, and what its last call must not do.
 
+mod edited;
 mod fuzz;
 mod upgrade;
 mod wording;
@@ -7,7 +8,6 @@ mod wording;
 pub(super) use wording::failure_message;
 
 use super::{
-    amounts::with_ordinary_amounts,
     assertion::Assertion,
     check,
     draft::{Draft, Functions, Target},
@@ -17,13 +17,13 @@ use super::{
     inheriting,
     law::{Derivation, compares_blocks},
     model::{Check, Statement, TestStep, code_of, simple, uses},
+    nearest::{Edit, Line},
     observed::Observed,
     replay::Replayed,
     restate::restated,
-    round_numbers::with_round_numbers,
     script::{Needs, Script, is_hard_coded, transaction},
     shrink::{Freedom, shrink},
-    write::{Writer, pranks},
+    write::{Writer, pranks, quotes},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::{
@@ -33,14 +33,14 @@ use bellwether_evm::{
 use bellwether_finding::Finding;
 use bellwether_oracle::{
     experiment::{CheckFailure, Effect, Law, Term},
-    oracle::{Cause, Grounds, is_attack, is_stated},
+    oracle::{Grounds, is_attack},
     proof::ProxyFault,
 };
 use bellwether_source::project::Project;
 use bellwether_upgrade::{SlotProbe, probes};
 use bellwether_world::{
     harness::Harness,
-    input::{Sequence, SetupStep},
+    input::{PropertyKind, Sequence, SetupStep, Transaction},
     world::users,
 };
 use std::{
@@ -69,6 +69,15 @@ pub(super) struct Plan<'a> {
     fuzzed: Option<FuzzedAmount>,
     /// The number of steps at the end of the setup that a fuzz test makes itself.
     funding: usize,
+    /// The statements of the project's tests that stand for its steps.
+    edit: Option<std::sync::Arc<Edit>>,
+}
+
+struct Bodies {
+    set_up: Vec<Statement>,
+    test: Vec<Statement>,
+    /// The number of the test's last statements at which it may fail.
+    checked: Option<usize>,
 }
 
 #[derive(Clone, Copy)]
@@ -88,7 +97,7 @@ impl<'a> Plan<'a> {
         }
         if harness.calls_svm(&sequence) {
             return Err(RegressionError::NotVisible {
-                why: "it needs values of `svm`, which a plain `forge test` lacks; make them parameters of the test",
+                why: "it needs values of `svm` or `vm.random…`, which a plain `forge test` cannot choose; make them parameters",
             });
         }
         for call in sequence.transactions.iter_mut().filter(|call| call.has_svm_words()) {
@@ -105,6 +114,15 @@ impl<'a> Plan<'a> {
             });
         }
         let replay = Replayed::of(harness, Some(finding.violation.oracle), &sequence).ok_or(RegressionError::Gone)?;
+        let is_unit_test = |call: &Transaction| harness.calls.property(call.call) == Some(PropertyKind::UnitTest);
+        if matches!(&sequence.transactions[..], [only] if is_unit_test(only))
+            && finding.proof.annotation().is_none()
+            && (replay.last.outcome.status != Status::Success || replay.last.after.has_failed())
+        {
+            return Err(RegressionError::AlreadyFails {
+                test: harness.calls.function(sequence.transactions[0].call).name.clone(),
+            });
+        }
         let law =
             Derivation { finding, replayed: &replay, first_own: Script::of(harness, &sequence).inherited }.law()?;
         let title =
@@ -120,7 +138,7 @@ impl<'a> Plan<'a> {
         });
         // An isolated call starts with empty transient storage.
         let is_transient = matches!(&finding.proof.grounds, Grounds::Overwrites(it) if it.write.is_transient);
-        let config = (is_transient && law == Law::never(Effect::Collision))
+        let config = (is_transient && law == Law::never(Effect::Collision) || sequence.has_batch())
             .then(|| "forge-config: default.isolate = false".to_owned());
         let rule = rule_lines(finding).unwrap_or_default();
         let comment = std::iter::once(title).chain(rule).chain(fork).chain(config).collect();
@@ -152,8 +170,20 @@ impl<'a> Plan<'a> {
         let harness = replay.last.harness;
         let script = Script::of(harness, sequence);
         let needs = Needs::everything(harness, &script, replay.before(script.inherited));
-        Self { harness, script, needs, replay, purpose, laws: Vec::new(), name, comment, fuzzed: None, funding: 0 }
-            .asserting(laws)
+        Self {
+            harness,
+            script,
+            needs,
+            replay,
+            purpose,
+            laws: Vec::new(),
+            name,
+            comment,
+            fuzzed: None,
+            funding: 0,
+            edit: None,
+        }
+        .asserting(laws)
     }
 
     fn asserting(self, laws: Vec<Law>) -> Self {
@@ -165,19 +195,6 @@ impl<'a> Plan<'a> {
     /// The effect that the law of a finding is about.
     fn effect(&self) -> Option<&Effect> {
         Some(self.laws.first()?.effect()?.0)
-    }
-
-    /// The finding with ordinary, round amounts, if its law compares values. A check that must fail or pass is best tested at its boundary.
-    pub(super) fn with_ordinary_amounts(&self) -> Option<Finding> {
-        let Purpose::Finding(finding @ Finding { proof, stored: None, .. }) = self.purpose else { return None };
-        let is_lost = matches!(proof.proxy_fault(), Some(ProxyFault::Lost { .. }));
-        let is_of_layout = proof.proxy_fault().is_some() && !is_lost || !proof.moved().is_empty();
-        let compares_values = is_lost || matches!(self.effect(), None | Some(Effect::BrokenAnnotation));
-        if is_of_layout || proof.fork.is_some() || !compares_values {
-            return None;
-        }
-        let scaled = with_ordinary_amounts(finding, &self.replay);
-        with_round_numbers(scaled.as_ref().unwrap_or(finding)).or(scaled)
     }
 
     /// The same plan, or one that checks the effects of the last call if a test cannot state the broken annotation.
@@ -316,6 +333,7 @@ impl<'a> Plan<'a> {
             laws: self.laws.clone(),
             name: self.name.clone(),
             comment: self.comment.clone(),
+            edit: None,
             ..*self
         })
     }
@@ -339,7 +357,7 @@ impl<'a> Plan<'a> {
         writer.has_signatures = self.replay.steps.iter().any(|step| !step.signatures.is_empty());
         writer.wrapper_path = frame.wrapper_path(self.harness);
         let fuzzed = self.fuzzed.map(|fuzzed| (fuzzed, writer.local("amount")));
-        let (set_up, mut test) = self.bodies(&mut writer)?;
+        let Bodies { set_up, mut test, checked } = self.bodies(&mut writer)?;
         let code = [&set_up, &test].into_iter().chain(&writer.upgrade).map(|body| code_of(body) + ";").collect();
         let mut parameter = String::new();
         if let Some((fuzzed, name)) = fuzzed {
@@ -350,23 +368,24 @@ impl<'a> Plan<'a> {
             Purpose::Pin(_) => (None, PIN_MESSAGE.to_owned()),
         };
         let test = Some((self.name.as_str(), &self.comment[..], test));
-        Ok((
-            Draft {
-                finding,
-                ..frame.draft(&writer, &self.script, Functions { set_up, test, parameter, message: &message })
-            },
-            code,
-        ))
+        let model = self.edit.as_ref().and_then(|edit| edit.model.as_ref());
+        let modifiers = self.edit.iter().flat_map(|edit| &edit.lines).filter_map(|line| match line {
+            Line::Kept(quote) if quote.is_modifiers => Some(quote.text.as_str()),
+            _ => None,
+        });
+        let attributes =
+            Vec::from_iter([model.map_or("public", |model| model.visibility)].into_iter().chain(modifiers)).join(" ");
+        let draft =
+            frame.draft(&writer, &self.script, Functions { set_up, test, parameter, attributes, message: &message });
+        let model = model.filter(|_| draft.is_in_place).map(|model| (model.name.clone(), model.indent.clone()));
+        Ok((Draft { finding, model, checked, ..draft }, code))
     }
 
-    /// The statements of `setUp()` and of the test function.
-    fn bodies(&self, writer: &mut Writer<'_>) -> Result<(Vec<Statement>, Vec<Statement>), RegressionError> {
+    fn bodies(&self, writer: &mut Writer<'_>) -> Result<Bodies, RegressionError> {
         let (script, is_hosted) = (&self.script, inheriting::parent(self.harness).is_some());
         let Some(last) = script.own().last() else {
-            return Ok((
-                Vec::new(),
-                vec![Statement::comment("setUp() fails until the bug is fixed, and this test with it.")],
-            ));
+            let test = vec![Statement::comment("setUp() fails until the bug is fixed, and this test with it.")];
+            return Ok(Bodies { set_up: Vec::new(), test, checked: None });
         };
         // This check needs a recording of every step.
         let records_all = matches!(self.effect(), Some(Effect::SharedSlot(..)));
@@ -376,6 +395,9 @@ impl<'a> Plan<'a> {
         if is_hosted {
             writer.enter(self.replay.before(script.inherited));
         }
+        if let Some(edit) = &self.edit {
+            writer.start_edit(edit, &self.replay.last.after);
+        }
         writer.is_set_up = true;
         let set_up = pranks::statements(&self.steps(writer, script.inherited..split), false);
         writer.is_set_up = false;
@@ -383,19 +405,33 @@ impl<'a> Plan<'a> {
         let (replayed, earlier) = (&self.replay.steps[script.steps.len() - 1], RefCell::new(Vec::new()));
         let check =
             |writer: &Writer<'_>| self.check(writer).inspect(|check| earlier.borrow_mut().clone_from(&check.earlier));
-        let mut step = match last {
-            SetupStep::Deploy(deployment) => writer.last_deployment(deployment, replayed, check)?,
-            SetupStep::Call(call) => writer.last_call(call, replayed, check)?,
+        let mut helper = None;
+        if let Some(edit) = &self.edit {
+            steps.extend(self.edited_steps(writer, edit, script.steps.len() - 1..script.steps.len()));
+            helper = self.last_helper(writer, edit)?;
+        }
+        let mut step = match (helper, last) {
+            (Some(step), _) => step,
+            (None, SetupStep::Deploy(deployment)) => writer.last_deployment(deployment, replayed, check)?,
+            (None, SetupStep::Call(call)) => writer.last_call(call, replayed, check)?,
         };
         for (calls, position) in readings {
             let due =
                 Vec::from_iter(earlier.borrow().iter().filter(|(own, _)| *own == calls).map(|(_, it)| it.clone()));
-            steps[position].prepare.splice(..0, due);
+            steps.get_mut(position).unwrap_or(&mut step).prepare.splice(..0, due);
         }
         step.prepare.splice(..0, (!steps.is_empty()).then_some(Statement::Blank));
         let pranks_again = ["_revertsInside", "_paysOut"].iter().any(|it| uses(&code_of(&step.then), it));
+        let is_code = |it: &&Statement| !matches!(it, Statement::Blank | Statement::Comment(_));
+        let checked = step.act.iter().chain(&step.then).filter(is_code).count() + usize::from(pranks_again);
         steps.push(step);
-        let test = pranks::statements(&steps, !pranks_again);
+        if let Some(edit) = &self.edit {
+            writer.respect_open_pranks(&mut steps, edit.open_prank);
+        }
+        let mut test = pranks::statements(&steps, !pranks_again);
+        if let Some(edit) = &self.edit {
+            test = quotes::without_unused(test, edit);
+        }
 
         let in_set_up = code_of(&set_up);
         let in_test = format!("{};{}", code_of(&test), code_of(writer.upgrade.as_deref().unwrap_or_default()));
@@ -403,7 +439,8 @@ impl<'a> Plan<'a> {
         let set_up = [start, writer.fund(|name| uses(&in_set_up, name)), set_up].concat();
         let funds = writer.fund(|name| !uses(&in_set_up, name) && (uses(&in_test, name) || name.contains('(')));
         let opening = Vec::from_iter(records_all.then(|| simple!("vm.startStateDiffRecording()")));
-        Ok((set_up, [opening, funds, self.fund_fuzzed_amount(writer), test].concat()))
+        let test = [opening, funds, self.fund_fuzzed_amount(writer), test].concat();
+        Ok(Bodies { set_up, test, checked: Some(checked) })
     }
 
     /// Gives each account of a fuzz test the ether that it sends with the amount.
@@ -440,6 +477,9 @@ impl<'a> Plan<'a> {
 
     /// The steps for a range of the script. One call of a helper stands for those of an upgrade.
     fn steps(&self, writer: &mut Writer<'_>, mut range: Range<usize>) -> Vec<TestStep> {
+        if let Some(edit) = &self.edit {
+            return self.edited_steps(writer, edit, range);
+        }
         let Some(helper) = self.upgrade_helper() else { return self.plain_steps(writer, range) };
         if helper.deployment.is_some_and(|at| at + 1 == range.end) && writer.is_set_up {
             range.end -= 1;
@@ -454,7 +494,7 @@ impl<'a> Plan<'a> {
     }
 
     fn plain_steps(&self, writer: &mut Writer<'_>, range: Range<usize>) -> Vec<TestStep> {
-        let all = range.map(|at| (&self.script.steps[at], &self.replay.steps[at], self.may_be_rejected(at)));
+        let all = range.map(|at| (&self.script.steps[at], &self.replay.steps[at]));
         writer.steps(&Vec::from_iter(all))
     }
 
@@ -463,29 +503,6 @@ impl<'a> Plan<'a> {
             Purpose::Finding(finding) => check::of_finding(writer, (finding, &self.laws[0]), &self.replay),
             Purpose::Pin(assertions) => Ok(check::of_pins(writer, (assertions, &self.laws), &self.replay)),
         }
-    }
-
-    /// Whether a fix may make a preparing step revert, as it may the steps of an attack.
-    fn may_be_rejected(&self, at: usize) -> bool {
-        let Script { steps, calls, .. } = &self.script;
-        let (Some(position), Some(call)) = ((at + calls).checked_sub(steps.len()), transaction(&steps[at])) else {
-            return false;
-        };
-        // A pinned call may follow calls that only one build accepts.
-        let finding = match self.purpose {
-            Purpose::Finding(finding) => finding,
-            Purpose::Pin(assertions) => return !assertions.contains(&Assertion::Prepared),
-        };
-        if let Some(blame) = &finding.proof.blame {
-            return position >= blame.from;
-        }
-        if matches!(finding.proof.grounds, Grounds::Wraps(_)) && self.replay.steps[at].wraps {
-            return true;
-        }
-        let is_test = self.harness.calls.instance(call.call.target).address == self.harness.test_address();
-        let is_attackers = steps.last().and_then(transaction).is_some_and(|last| last.sender == call.sender);
-        let is_deposit = !call.value.is_zero() && call.arguments.is_empty();
-        is_exploit(finding) && !is_test && (is_attackers && !is_deposit || !call.is_plain())
     }
 
     /// The unprivileged account that makes an exploit.
@@ -511,10 +528,6 @@ fn add_readings(term: &Term, calls: &mut BTreeSet<usize>) {
 /// Whether a test holds the value that this operand has in the finding's block.
 fn is_copied_block_field(operand: &str, may_read_clock: bool) -> bool {
     operand.starts_with("block.") && !(may_read_clock && check::is_clock(operand))
-}
-
-fn is_exploit(finding: &Finding) -> bool {
-    matches!(finding.violation.cause, Cause::Other(_)) && !is_stated(finding.violation.oracle)
 }
 
 /// The needs of a test whose `code` holds the address of an account or a contract that it would move; `None` if it holds none.

@@ -4,12 +4,10 @@ pub(super) mod wrap;
 
 use super::{
     framework::Framework,
-    model::{Claim, Statement, Try},
+    model::{Claim, Statement},
 };
 use bellwether_world::input::print::solidity_string;
-use wrap::{INDENT, WIDTH};
-
-const VALID_FIX: &str = "// Reverting is a valid fix.";
+use wrap::INDENT;
 
 /// The members of forge-std's `stdError`, by panic code.
 const PANICS: [(u64, &str); 9] = [
@@ -29,9 +27,7 @@ pub(super) struct Printer<'a> {
     pub(super) framework: &'a Framework,
     /// The message of failing assertions.
     pub(super) message: &'a str,
-    /// Whether the compiler knows `catch Panic`.
-    pub(super) catches_panics: bool,
-    /// Whether it knows `unicode` literals. Before 0.7, a plain literal takes any text.
+    /// Whether the compiler knows `unicode` literals. Before 0.7, a plain literal takes any text.
     pub(super) has_unicode_literals: bool,
     /// Rewrites code before it is laid out.
     pub(super) rewrite: &'a dyn Fn(&str) -> String,
@@ -54,6 +50,10 @@ impl Printer<'_> {
     fn indented(&self, column: usize, statements: &[Statement]) -> Vec<String> {
         let mut lines: Vec<String> = Vec::new();
         for line in statements.iter().flat_map(|statement| self.lines(column + 4, statement)) {
+            if line.ends_with("disable-line") {
+                // The formatter removes a blank line before it.
+                lines.pop_if(|last| last.is_empty());
+            }
             if !line.is_empty() {
                 lines.push(format!("{INDENT}{line}"));
             } else if lines.last().is_some_and(|last| !last.is_empty()) {
@@ -77,7 +77,7 @@ impl Printer<'_> {
             Statement::Block(head, body) => {
                 self.block(column, format!("{} {{", (self.rewrite)(head)).trim_start().to_owned(), body)
             }
-            Statement::Try(statement) => self.attempt(column, statement),
+            Statement::Quoted(text) => text.lines().map(str::to_owned).collect(),
         }
     }
 
@@ -115,49 +115,9 @@ impl Printer<'_> {
         };
         format!("{}({condition}, {message})", if framework.has("assertTrue") { "assertTrue" } else { "require" })
     }
-
-    /// A `try` statement. `forge fmt` indents a `catch` that is empty, or alone after a broken head, and so does this.
-    fn attempt(&self, column: usize, statement: &Try) -> Vec<String> {
-        let Try { call, returns, body, rejected_panic, may_be_fix } = statement;
-        let returns = returns.as_ref().map(|it| format!(" returns ({it})")).unwrap_or_default();
-        let tail = format!("{returns} {}", if body.is_empty() { "{}" } else { "{" });
-        let mut lines = wrap::call(column, "try ", &(self.rewrite)(call), &tail);
-        let other = ["} catch {".to_owned(), format!("{INDENT}{VALID_FIX}"), "}".to_owned()];
-        if !body.is_empty() {
-            return [lines, self.indented(column, body), other.into()].concat();
-        }
-        let Some(code) = rejected_panic else {
-            let whole = format!("{} catch {{}}", lines[0]);
-            if lines.len() > 1 || column + whole.len() > WIDTH {
-                return [lines, vec![format!("{INDENT}catch {{}}")]].concat();
-            }
-            return vec![if *may_be_fix { format!("{whole} {VALID_FIX}") } else { whole }];
-        };
-        let known =
-            std_error(*code).filter(|_| self.framework.has_native_assertions() && self.framework.has("stdError"));
-        let (clause, claim) = match known {
-            Some(error) => ("(bytes memory reason)", Claim::Compare("reason".into(), "!=", error)),
-            None if self.catches_panics => {
-                ("Panic(uint256 code)", Claim::Compare("code".into(), "!=", format!("{code:#04x}")))
-            }
-            None => ("(bytes memory reason)", is_not_panic("reason", *code)),
-        };
-        let is_only = !clause.starts_with("Panic");
-        let indent = if is_only && lines.len() > 1 { INDENT } else { "" };
-        lines.push(format!("{indent}catch {clause} {{"));
-        lines.extend(self.indented(column, &[Statement::Assert(claim)]));
-        lines.extend(if is_only { &other[2..] } else { &other[..] }.iter().cloned());
-        lines
-    }
 }
 
 /// The member of forge-std's `stdError` for a panic code.
 pub(super) fn std_error(code: u64) -> Option<String> {
     PANICS.iter().find(|(known, _)| *known == code).map(|(_, name)| format!("stdError.{name}"))
-}
-
-/// The claim that a variable with revert data does not hold this panic.
-pub(super) fn is_not_panic(variable: &str, code: u64) -> Claim {
-    let panic = format!("keccak256(abi.encodeWithSignature(\"Panic(uint256)\", {code:#04x}))");
-    Claim::Compare(format!("keccak256({variable})"), "!=", panic)
 }

@@ -1,16 +1,14 @@
 //! A [`Replayed`] finding was replayed in detail, so that a test can be written from what each step did.
 
 use super::observed::Ended;
-use crate::last_step::Replay;
-use alloy_primitives::{Address, U256};
-use bellwether_evm::evm::{
-    CallEvent, CallKind, CallTree, FailureKind, Instruments, Snapshot, Status, signatures::Signature,
-};
+use crate::{last_step::Replay, progress::PrankCall};
+use alloy_primitives::{Address, B256, Bytes, U256};
+use bellwether_evm::evm::{CallEvent, CallKind, CallTree, Instruments, Snapshot, Status, signatures::Signature};
 use bellwether_oracle::{experiment::Term, oracle};
 use bellwether_source::compile::SourceRange;
 use bellwether_world::{
     harness::Harness,
-    input::{InstanceId, Sequence},
+    input::{InstanceId, Sequence, Value},
 };
 use revm::bytecode::opcode;
 use std::{collections::BTreeSet, rc::Rc};
@@ -40,13 +38,18 @@ pub(super) struct ReplayedStep {
     pub(super) before: Snapshot,
     pub(super) after: Snapshot,
     pub(super) succeeded: bool,
+    /// The chain's gas cap, if the call breaks an annotation by exceeding it.
+    pub(super) exceeded_gas: Option<u64>,
     /// Whether code that ran reads `msg.sender`.
     pub(super) reads_sender: bool,
+    /// Whether it starts a prank itself, which a prank of its caller would forbid.
+    pub(super) pranks: bool,
     /// Whether it reads `tx.origin`.
     pub(super) reads_origin: bool,
-    /// Whether unchecked arithmetic wraps around in it.
-    pub(super) wraps: bool,
     pub(super) signatures: Vec<Signature>,
+    pub(super) output: Bytes,
+    /// The arguments that later calls use as keys of mappings, each with the name of its parameter.
+    pub(super) later_keys: Vec<(Value, String)>,
     /// The new contracts that it returns.
     pub(super) created: Vec<CreatedContract>,
 }
@@ -64,7 +67,7 @@ pub(super) struct CreatedContract {
 impl CreatedContract {
     fn all_in(harness: &Harness, output: &[u8], [before, after]: [&Snapshot; 2]) -> Vec<Self> {
         let mut contracts = Vec::<Self>::new();
-        for (output, word) in output.chunks_exact(32).enumerate() {
+        for (output, word) in output.as_chunks::<32>().0.iter().enumerate() {
             let address = Address::from_slice(&word[12..]);
             let is_new = after.created().any(|new| new == address) && !before.has_code(address);
             if is_new && contracts.iter().all(|known| known.address != address) {
@@ -107,13 +110,25 @@ impl<'a> Replayed<'a> {
             }
             let output = if step.action.transaction().is_some() { &step.outcome.output[..] } else { &[] };
             let created = CreatedContract::all_in(harness, output, [step.before, step.after]);
+            if let Some(call) = step.action.transaction() {
+                let is_key = |word: B256| {
+                    observation.preimages.iter().any(|it| it.bytes.len() == 64 && it.bytes.starts_with(&word[..]))
+                };
+                let arguments = call.arguments.iter().zip(&harness.calls.function(call.call).inputs);
+                let keys = arguments.filter(|(value, _)| value.as_word().is_some_and(is_key));
+                let keys = Vec::from_iter(keys.map(|(value, input)| (value.clone(), input.name.clone())));
+                steps.iter_mut().for_each(|earlier: &mut ReplayedStep| earlier.later_keys.extend(keys.clone()));
+            }
             steps.push(ReplayedStep {
+                output: step.outcome.output.clone(),
+                later_keys: Vec::new(),
                 before: step.before.clone(),
                 after: step.after.clone(),
                 reads_sender: runs(opcode::CALLER),
                 reads_origin: runs(opcode::ORIGIN),
-                wraps: observation.failures.iter().any(|failure| matches!(failure.kind, FailureKind::Wrap(_))),
+                pranks: observation.calls.nodes().iter().any(|node| PrankCall::of(node).is_some()),
                 succeeded: step.outcome.status == Status::Success,
+                exceeded_gas: step.executor.exceeds_gas_cap().then(|| step.executor.gas_cap()),
                 signatures: step.executor.signatures().to_vec(),
                 created,
             });

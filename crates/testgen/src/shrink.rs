@@ -6,7 +6,6 @@ mod rehearsal;
 
 use super::{
     observed::Observed,
-    round_numbers::WAIT_UNITS,
     script::{Needs, Script, is_hard_coded, mentions, sender, transaction},
 };
 use alloy_primitives::{Address, U256};
@@ -22,6 +21,9 @@ use revm::bytecode::opcode;
 
 /// The gas after which no further step or wait is tried. It takes about a third of a second.
 const GAS_BUDGET: u64 = 150_000_000;
+
+/// The units of a round wait, in seconds.
+const WAIT_UNITS: [u64; 3] = [86_400, 3_600, 60];
 
 /// What a test may leave out.
 #[derive(Debug, Clone, Copy)]

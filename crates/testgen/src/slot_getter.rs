@@ -145,7 +145,7 @@ impl Probe {
     fn call_of(&self, view: &Function, keys: &[U256]) -> Call {
         let calldata = view.selector().into_iter().chain(keys.iter().flat_map(U256::to_be_bytes::<32>));
         let target = CallTarget::Account(self.account, calldata.collect());
-        Call { target, value: U256::ZERO, gas_limit: None, scripted: None, ..self.last_call.clone() }
+        Call { target, value: U256::ZERO, gas_limit: None, is_batched: false, scripted: None, ..self.last_call.clone() }
     }
 }
 
@@ -197,7 +197,7 @@ fn candidate_keys(replayed: &Replayed<'_>) -> Vec<U256> {
     if let CallTarget::Account(_, calldata) = &call.target
         && let Some(arguments) = calldata.get(4..)
     {
-        words.extend(arguments.chunks_exact(32).map(U256::from_be_slice).take(MAX_KEYS / 2));
+        words.extend(bellwether_evm::abi_words(arguments).take(MAX_KEYS / 2));
     }
     words.extend_from_slice(&replayed.hashed_keys);
     words.extend([U256::ZERO, U256::ONE]);

@@ -10,6 +10,7 @@ use super::{
     own_proxy::OwnProxy,
     spelling::variable_name,
 };
+use crate::nearest::Known;
 use alloy_json_abi::{InternalType, JsonAbi, Param, StateMutability};
 use bellwether_source::{
     compile::{ContractId, SourceId},
@@ -99,6 +100,8 @@ pub(super) struct SourceTypes<'a> {
     declarers: BTreeMap<String, Option<SourceId>>,
     /// Pending statements that must precede the expressions returned so far.
     pub(super) statements: Vec<String>,
+    /// The expressions in scope that may stand for arguments.
+    pub(super) known: Vec<Known>,
     /// The contract type of each variable.
     variables: BTreeMap<String, String>,
     taken: BTreeSet<String>,
@@ -125,6 +128,7 @@ impl<'a> SourceTypes<'a> {
             imports: BTreeMap::new(),
             declarers: BTreeMap::new(),
             statements: Vec::new(),
+            known: Vec::new(),
             variables: BTreeMap::new(),
             taken,
             own_proxy: None,
@@ -135,6 +139,11 @@ impl<'a> SourceTypes<'a> {
     /// Records that a variable has a contract type.
     pub(super) fn know(&mut self, variable: &str, contract: &str) {
         self.variables.insert(variable.to_owned(), contract.to_owned());
+    }
+
+    /// Keeps new variables from taking a name.
+    pub(super) fn reserve(&mut self, name: &str) {
+        self.taken.insert(name.to_owned());
     }
 
     /// Reserves a unique name for a local variable.

@@ -6,6 +6,7 @@ use super::{
     draft::OLDEST,
     inheriting,
     plan::{PIN_MESSAGE, calls, failure_message},
+    progress::{Progress, statements},
     replay::Replayed,
 };
 use alloy_dyn_abi::{DynSolType, DynSolValue};
@@ -22,6 +23,7 @@ use bellwether_source::{
     compile::{Build, Compiler, ContractId, Severity},
     project::Project,
 };
+use bellwether_syntax::Tree;
 use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::Sequence,
@@ -29,6 +31,9 @@ use bellwether_world::{
 };
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 
+const NO_COMPILER: &str = "its compiler is not installed";
+/// The nonces that the test contract skips, so that all contracts get other addresses.
+const OTHER_NONCES: u64 = 7;
 /// The message of an unmet `vm.expectRevert()`.
 const UNEXPECTED_SUCCESS: &str = "did not revert as expected";
 /// The message of one that meets another error.
@@ -40,6 +45,8 @@ const OTHER_ERROR: &str = "!= expected error";
 pub enum Verified {
     /// The test compiles, and fails because of the finding.
     Red,
+    /// The same, but it fails earlier once the contracts have other addresses.
+    RedAtTheseAddresses,
     /// The test compiles and passes, as a test of the current behaviour must.
     Green,
     /// The test could not be run, for this reason.
@@ -80,27 +87,73 @@ impl VerifyError {
 }
 
 /// How a test ends in Bellwether's EVM.
-enum VerifiedEnd {
-    Passed,
-    /// With the selector of the test's last call, if that failed.
-    Failed(Outcome, Option<[u8; 4]>),
+#[expect(clippy::large_enum_variant, reason = "there is one for each run")]
+pub(super) enum VerifiedEnd {
+    Passed(Vec<FailedCall>),
+    Failed(Failure),
     NotRun(String),
 }
 
-/// Compiles the `(path, text)` files, and runs the test function `name` of the first file.
+/// A call of a test that has reverted.
+pub(super) struct FailedCall {
+    /// The index of the top-level statement that has made it.
+    pub(super) statement: Option<usize>,
+    pub(super) node: CallNode,
+}
+
+pub(super) struct Failure {
+    pub(super) outcome: Outcome,
+    /// The test's last call, if that has reverted.
+    pub(super) call: Option<FailedCall>,
+    /// The number of statements after the failing one. `None` if the setup fails.
+    statements_left: Option<usize>,
+}
+
+impl Failure {
+    fn selector(&self) -> Option<[u8; 4]> {
+        self.call.as_ref()?.node.selector()
+    }
+}
+
+/// A compiled test.
+pub(super) struct CompiledTest<'a> {
+    /// The world whose fork and artifacts it uses.
+    origin: &'a Harness,
+    pub(super) build: Arc<Build>,
+    pub(super) programs: Arc<Programs>,
+    pub(super) contract: ContractId,
+    blueprints: Vec<Blueprint>,
+    name: &'a str,
+}
+
+/// Compiles the `(path, text)` files, and runs the test function `name` of the first file. It must fail in one of its `checked` last
+/// statements, also with the contracts at other addresses.
 pub(super) fn verify(
     finding: &Finding,
     project: &Project,
     compiler: &mut Compiler,
     files: &[(&Path, &str)],
-    name: &str,
+    (name, checked): (&str, Option<usize>),
 ) -> Result<Verified, VerifyError> {
     let (harness, sequence) = calls(finding);
-    match compile_and_run((harness, &sequence), project, compiler, files, name)? {
-        VerifiedEnd::Passed => Err(VerifyError::Green),
-        VerifiedEnd::Failed(outcome, call) if is_the_finding(finding, &outcome, call) => Ok(Verified::Red),
-        VerifiedEnd::Failed(outcome, _) => Err(VerifyError::OtherFailure(ending(&finding.harness, &outcome))),
+    let Some(test) = CompiledTest::of((harness, &sequence), project, compiler, files, name)? else {
+        return Ok(Verified::NotRun(NO_COMPILER.to_owned()));
+    };
+    let is_intended = |failure: &Failure| {
+        checked.is_none_or(|checked| failure.statements_left.is_some_and(|left| left < checked))
+            && is_the_finding(finding, &failure.outcome, failure.selector())
+    };
+    match test.run(0)? {
+        VerifiedEnd::Passed(_) => Err(VerifyError::Green),
+        VerifiedEnd::Failed(failure) if !is_intended(&failure) => {
+            Err(VerifyError::OtherFailure(ending(&finding.harness, &failure.outcome)))
+        }
         VerifiedEnd::NotRun(why) => Ok(Verified::NotRun(why)),
+        VerifiedEnd::Failed(_) => Ok(match test.run(OTHER_NONCES)? {
+            // The project's own setup may need its addresses.
+            VerifiedEnd::Failed(failure) if failure.statements_left.is_none() || is_intended(&failure) => Verified::Red,
+            _ => Verified::RedAtTheseAddresses,
+        }),
     }
 }
 
@@ -118,49 +171,133 @@ pub fn verify_pin(
         [PIN_MESSAGE, UNEXPECTED_SUCCESS, OTHER_ERROR].iter().any(|message| has_message(outcome, message))
             || last.is_some() && failed_call == last
     };
-    match compile_and_run(calls, project, compiler, &[file], name)? {
-        VerifiedEnd::Passed if is_current => Ok(Verified::Green),
-        VerifiedEnd::Passed => Err(VerifyError::NotPinned("passes too".to_owned())),
-        VerifiedEnd::Failed(outcome, call) if !is_current && is_own(&outcome, call) => Ok(Verified::Red),
-        VerifiedEnd::Failed(outcome, _) => {
+    let Some(test) = CompiledTest::of(calls, project, compiler, &[file], name)? else {
+        return Ok(Verified::NotRun(NO_COMPILER.to_owned()));
+    };
+    match test.run(0)? {
+        VerifiedEnd::Passed(_) if is_current => Ok(Verified::Green),
+        VerifiedEnd::Passed(_) => Err(VerifyError::NotPinned("passes too".to_owned())),
+        VerifiedEnd::Failed(failure) if !is_current && is_own(&failure.outcome, failure.selector()) => {
+            Ok(Verified::Red)
+        }
+        VerifiedEnd::Failed(Failure { outcome, .. }) => {
             Err(VerifyError::NotPinned(format!("fails ({})", ending(calls.0, &outcome))))
         }
         VerifiedEnd::NotRun(why) => Ok(Verified::NotRun(why)),
     }
 }
 
-fn compile_and_run(
-    (harness, sequence): (&Harness, &Sequence),
-    project: &Project,
-    compiler: &mut Compiler,
-    files: &[(&Path, &str)],
-    name: &str,
-) -> Result<VerifiedEnd, VerifyError> {
-    // `vm.getCode` reads the finding's build, except for code that must be linked to the libraries of this run.
-    let deployed = sequence.setup.deployments().filter_map(|deployment| harness.deployed_contract(deployment.instance));
-    let is_linked = |id: &ContractId| {
-        super::inheriting::parent(harness).is_none() && !harness.build.contract(*id).creation.links.is_empty()
-    };
-    let linked: Vec<ContractId> = deployed.filter(is_linked).collect();
-    let sources = linked.iter().map(|id| harness.build.source(harness.build.contract(*id).source));
-    let mut texts: BTreeMap<_, _> = sources.map(|source| (source.path.clone(), source.text.clone())).collect();
-    texts.extend(files.iter().map(|(path, text)| (path.to_path_buf(), Arc::from(*text))));
-    let path = files[0].0;
-    let build = Arc::new(compiler.build_texts(&settings(harness, project), &texts));
-    let is_test = |id: &ContractId| {
-        let contract = build.contract(*id);
-        build.source(contract.source).path == path && contract.is_deployable() && contract.abi.function(name).is_some()
-    };
-    let Some(test) = build.contract_ids().find(is_test) else { return not_compiled(&build, project) };
-    if build.was_stack_too_deep() && !harness.build.was_stack_too_deep() && !project.compiler.via_ir {
-        return Err(VerifyError::Compile(format!("{}: stack too deep as configured", project.relative(path))));
+impl<'a> CompiledTest<'a> {
+    /// Compiles a test for the calls of a world. `None` if its compiler is not installed.
+    pub(super) fn of(
+        (harness, sequence): (&'a Harness, &Sequence),
+        project: &Project,
+        compiler: &mut Compiler,
+        files: &[(&Path, &str)],
+        name: &'a str,
+    ) -> Result<Option<Self>, VerifyError> {
+        // `vm.getCode` reads the finding's build, except for code that must be linked to the libraries of this run.
+        let deployed =
+            sequence.setup.deployments().filter_map(|deployment| harness.deployed_contract(deployment.instance));
+        let is_linked = |id: &ContractId| {
+            super::inheriting::parent(harness).is_none() && !harness.build.contract(*id).creation.links.is_empty()
+        };
+        let linked: Vec<ContractId> = deployed.filter(is_linked).collect();
+        let sources = linked.iter().map(|id| harness.build.source(harness.build.contract(*id).source));
+        let mut texts: BTreeMap<_, _> = sources.map(|source| (source.path.clone(), source.text.clone())).collect();
+        texts.extend(files.iter().map(|(path, text)| (path.to_path_buf(), Arc::from(*text))));
+        let path = files[0].0;
+        let build = Arc::new(compiler.build_texts(&settings(harness, project), &texts));
+        let is_test = |id: &ContractId| {
+            let contract = build.contract(*id);
+            build.source(contract.source).path == path
+                && contract.is_deployable()
+                && contract.abi.function(name).is_some()
+        };
+        let Some(test) = build.contract_ids().find(is_test) else {
+            return compile_error(&build, project).map_or(Ok(None), Err);
+        };
+        if build.was_stack_too_deep() && !harness.build.was_stack_too_deep() && !project.compiler.via_ir {
+            return Err(VerifyError::Compile(format!("{}: stack too deep as configured", project.relative(path))));
+        }
+        let linked = linked.iter().filter_map(|id| {
+            let (file, name) = harness.build.qualified_name(*id);
+            build.find_contract(file, name)
+        });
+        let blueprints: Vec<Blueprint> = std::iter::once(test).chain(linked).map(Blueprint::Contract).collect();
+        let programs = Arc::new(Programs::of(&build));
+        Ok(Some(Self { origin: harness, build, programs, contract: test, blueprints, name }))
     }
-    let linked = linked.iter().filter_map(|id| {
-        let (file, name) = harness.build.qualified_name(*id);
-        build.find_contract(file, name)
-    });
-    let blueprints: Vec<Blueprint> = std::iter::once(test).chain(linked).map(Blueprint::Contract).collect();
-    run(harness, &build, test, &blueprints, name)
+
+    /// The definition of the test function.
+    pub(super) fn function(&self) -> Tree<'_> {
+        let contract = self.build.semantics().definition_of(self.build.contract(self.contract));
+        contract.definitions().find(|member| member.name() == self.name).unwrap_or(contract)
+    }
+
+    /// Deploys the test contract, calls `setUp()`, then the test. Before `setUp()`, the contract skips some nonces.
+    pub(super) fn run(&self, skipped_nonces: u64) -> Result<VerifiedEnd, VerifyError> {
+        let Self { origin: harness, build, programs, contract: test, blueprints, name } = self;
+        let mut chain = build.tools().chain.clone();
+        chain.fork = harness.world.genesis.chain().and_then(|it| it.fork.clone());
+        let world = World::of_tests_on(&chain, build, programs, blueprints, build.test_config);
+        let world = world.map_err(|error| VerifyError::OtherFailure(error.to_string()))?;
+        let mut executor = world.executor(programs);
+        executor.set_detailed(true);
+        let unlinked = || Arc::new(BuildArtifacts { build: harness.build.clone(), libraries: BTreeMap::new() });
+        let of_finding = harness.world.artifacts.clone().unwrap_or_else(unlinked);
+        executor
+            .set_artifacts(Some(Arc::new(EitherBuild(world.artifacts.clone().unwrap_or_else(unlinked), of_finding))));
+        // Forge does not fund the fuzzer's accounts.
+        let mut state =
+            ACTORS.iter().fold(world.genesis.clone(), |state, actor| state.with_balance(actor.address, U256::ZERO));
+        let functions =
+            ["setUp", *name].into_iter().filter_map(|name| build.contract(*test).abi.function(name)?.first());
+        let address = state.test_address();
+        let calls = functions.map(|function| CallTarget::Account(address, function.selector().0.into()));
+        let (progress, total) =
+            (Progress::watch(&mut executor, programs, self.function()), statements(self.function()).len());
+        let mut failed_calls = Vec::new();
+        for target in std::iter::once(CallTarget::Create(address, world.creations[0].clone())).chain(calls) {
+            let is_deployment = matches!(target, CallTarget::Create(..));
+            let call = Call {
+                sender: DEFAULT_SENDER,
+                target,
+                value: U256::ZERO,
+                moment: state.moment(),
+                gas_limit: None,
+                is_batched: false,
+                scripted: None,
+            };
+            let outcome = executor.execute(&state, &call);
+            state = executor.commit();
+            if is_deployment && skipped_nonces > 0 {
+                state = state.with_nonce(address, state.nonce(address) + skipped_nonces);
+            }
+            let (progress, nodes) = (progress.borrow(), executor.observation().calls.nodes());
+            let own = Vec::from_iter(nodes.iter().enumerate().filter(|(_, node)| node.depth == 1));
+            let failed = own.iter().filter(|(_, node)| !node.success);
+            failed_calls = failed
+                .map(|(at, node)| FailedCall { statement: progress.statement_of(*at), node: (*node).clone() })
+                .collect();
+            match TestResult::of(&outcome, executor.observation(), state.has_failed()) {
+                TestResult::Passed => {}
+                TestResult::NotRun(why) if outcome.is_void() => return Ok(VerifiedEnd::NotRun(why)),
+                TestResult::NeedsCheatcode(name) => {
+                    return Ok(VerifiedEnd::NotRun(format!(
+                        "it compiles, but needs `vm.{name}`, which only forge has"
+                    )));
+                }
+                TestResult::Failed | TestResult::Rejected | TestResult::NotRun(_) => {
+                    let call = failed_calls.pop().filter(|_| own.last().is_some_and(|(_, node)| !node.success));
+                    let statement = call.as_ref().and_then(|call| call.statement).or(progress.count().checked_sub(1));
+                    let statements_left = statement.map(|at| total - at - 1);
+                    return Ok(VerifiedEnd::Failed(Failure { outcome, call, statements_left }));
+                }
+            }
+        }
+        Ok(VerifiedEnd::Passed(failed_calls))
+    }
 }
 
 /// The project with the compiler settings for the check.
@@ -176,63 +313,9 @@ fn settings(harness: &Harness, project: &Project) -> Project {
     project
 }
 
-fn not_compiled(build: &Build, project: &Project) -> Result<VerifiedEnd, VerifyError> {
-    let error = build.diagnostics.iter().find(|diagnostic| diagnostic.severity == Severity::Error);
-    let Some(error) = error else { return Ok(VerifiedEnd::NotRun("its compiler is not installed".to_owned())) };
-    Err(VerifyError::Compile(format!("{}: {}", project.relative(&error.file), error.message)))
-}
-
-/// Deploys the test contract, calls `setUp()`, then the test.
-fn run(
-    harness: &Harness,
-    build: &Arc<Build>,
-    test: ContractId,
-    blueprints: &[Blueprint],
-    name: &str,
-) -> Result<VerifiedEnd, VerifyError> {
-    let programs = Arc::new(Programs::of(build));
-    let mut chain = build.tools().chain.clone();
-    chain.fork = harness.world.genesis.chain().and_then(|it| it.fork.clone());
-    let world = World::of_tests_on(&chain, build, &programs, blueprints, build.test_config);
-    let world = world.map_err(|error| VerifyError::OtherFailure(error.to_string()))?;
-    let mut executor = world.executor(&programs);
-    executor.set_detailed(true);
-    let unlinked = || Arc::new(BuildArtifacts { build: harness.build.clone(), libraries: BTreeMap::new() });
-    let of_finding = harness.world.artifacts.clone().unwrap_or_else(unlinked);
-    executor.set_artifacts(Some(Arc::new(EitherBuild(world.artifacts.clone().unwrap_or_else(unlinked), of_finding))));
-    // Forge does not fund the fuzzer's accounts.
-    let mut state =
-        ACTORS.iter().fold(world.genesis.clone(), |state, actor| state.with_balance(actor.address, U256::ZERO));
-    let functions = ["setUp", name].into_iter().filter_map(|name| build.contract(test).abi.function(name)?.first());
-    let address = state.test_address();
-    let calls = functions.map(|function| CallTarget::Account(address, function.selector().0.into()));
-    for target in std::iter::once(CallTarget::Create(address, world.creations[0].clone())).chain(calls) {
-        let call = Call {
-            sender: DEFAULT_SENDER,
-            target,
-            value: U256::ZERO,
-            moment: state.moment(),
-            gas_limit: None,
-            scripted: None,
-        };
-        let outcome = executor.execute(&state, &call);
-        state = executor.commit();
-        match TestResult::of(&outcome, executor.observation(), state.has_failed()) {
-            TestResult::Passed => {}
-            TestResult::NotRun(why) if outcome.is_void() => return Ok(VerifiedEnd::NotRun(why)),
-            TestResult::NeedsCheatcode(name) => {
-                return Ok(VerifiedEnd::NotRun(format!("it compiles, but needs `vm.{name}`, which only forge has")));
-            }
-            TestResult::Failed | TestResult::Rejected | TestResult::NotRun(_) => {
-                let last = executor.observation().calls.nodes().iter().rfind(|call| call.depth == 1);
-                return Ok(VerifiedEnd::Failed(
-                    outcome,
-                    last.filter(|call| !call.success).and_then(CallNode::selector),
-                ));
-            }
-        }
-    }
-    Ok(VerifiedEnd::Passed)
+fn compile_error(build: &Build, project: &Project) -> Option<VerifyError> {
+    let error = build.diagnostics.iter().find(|diagnostic| diagnostic.severity == Severity::Error)?;
+    Some(VerifyError::Compile(format!("{}: {}", project.relative(&error.file), error.message)))
 }
 
 /// Whether a test reverts with a message, or logs it as the assertions of ds-test do.

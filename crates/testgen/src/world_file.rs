@@ -29,8 +29,7 @@ pub(super) fn draft(target: Target<'_>, harness: &Harness, setup: &Setup) -> Opt
         let mut writer =
             Writer::new((harness, target.project, &frame.framework), (&script, &needs), frame.types(harness), None);
         writer.is_set_up = true;
-        let steps =
-            Vec::from_iter(script.steps.iter().zip(&replay.steps).map(|(step, replayed)| (step, replayed, false)));
+        let steps = Vec::from_iter(script.steps.iter().zip(&replay.steps));
         let body = looped(&writer.steps(&steps));
         let code = code_of(&body);
         if let Some(pinned) = pinned(harness, (&script, &needs), &replay, &code) {
@@ -39,8 +38,11 @@ pub(super) fn draft(target: Target<'_>, harness: &Harness, setup: &Setup) -> Opt
         }
         let funds = writer.fund(|name| ACTORS.iter().any(|it| it.name == name) || uses(&code, name));
         let set_up = [writer.start(), funds, vec![Statement::Blank], body].concat();
-        let mut draft =
-            frame.draft(&writer, &script, Functions { parameter: String::new(), set_up, test: None, message: "" });
+        let mut draft = frame.draft(
+            &writer,
+            &script,
+            Functions { parameter: String::new(), attributes: String::new(), set_up, test: None, message: "" },
+        );
         let list = format!("    address[] {ACCOUNTS} = [{}];\n", ACTORS.map(|it| it.name).join(", "));
         draft.variables.extend(uses(&code, ACCOUNTS).then(|| Item { name: ACCOUNTS.to_owned(), text: list }));
         let name = &harness.compiled().name;

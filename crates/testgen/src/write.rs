@@ -8,6 +8,7 @@ mod endings;
 mod host;
 pub(super) mod pranks;
 mod proxies;
+pub(super) mod quotes;
 mod time;
 
 use super::{
@@ -15,6 +16,7 @@ use super::{
     framework::Framework,
     inheriting::{self, Getter},
     model::{Statement, code_of, simple, uses},
+    nearest::Known,
     own_proxy::OwnProxy,
     print::wrap::grouped,
     script::{Needs, Script},
@@ -27,12 +29,16 @@ use bellwether_source::{compile::ContractId, project::Project};
 use bellwether_world::{
     harness::Harness,
     input::{
-        Deployment, InstanceId, Parameter, Value,
+        Deployment, EnvStep, InstanceId, Parameter, Value,
         print::{Names, amount},
     },
     world::{ACTORS, STRANGERS_CONTRACT},
 };
-use std::{cell::RefCell, collections::BTreeMap, path::PathBuf};
+use std::{
+    cell::RefCell,
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+};
 
 /// The expression for the test contract.
 pub(super) const THIS: &str = "address(this)";
@@ -56,6 +62,15 @@ pub(super) struct Writer<'a> {
     pub(super) wrapper_path: Option<PathBuf>,
     /// The body of the helper that makes the upgrade.
     pub(super) upgrade: Option<Vec<Statement>>,
+    /// The last call, as a test of the project has written it.
+    pub(super) last_call_text: Option<String>,
+    /// The kept statements so far, and the expressions of the project's tests that need others.
+    quoted: BTreeSet<String>,
+    unknown: Vec<Known>,
+    /// The accounts that such an expression names.
+    spelled: BTreeSet<Address>,
+    /// How long kept statements have waited since the last call.
+    waited: EnvStep,
     /// The calldata with which the next proxy is initialized.
     proxy_data: Option<String>,
     /// The main instance's transparent or beacon proxy with its deployer, and the variable of its beacon.
@@ -118,6 +133,11 @@ impl<'a> Writer<'a> {
             may_read_clock: script.may_read_clock(project),
             wrapper_path: None,
             upgrade: None,
+            last_call_text: None,
+            quoted: BTreeSet::new(),
+            unknown: Vec::new(),
+            spelled: BTreeSet::new(),
+            waited: EnvStep::default(),
             proxy_data: None,
             deployed_proxy: None,
             beacon: String::new(),

@@ -93,6 +93,20 @@ impl Data {
         }
     }
 
+    pub(crate) fn ty(&self) -> &StorageType {
+        &self.ty
+    }
+
+    /// The name of an elementary type, or else `contract` or `enum`. Empty for other types.
+    pub(crate) fn name_of_type(ty: &StorageType) -> String {
+        match ty {
+            StorageType::Value(name, _) | StorageType::Bytes(name) => name.clone(),
+            StorageType::Contract => "contract".to_owned(),
+            StorageType::Enum(_) => "enum".to_owned(),
+            _ => String::new(),
+        }
+    }
+
     /// Whether it is a struct, an array or a mapping.
     pub fn has_parts(&self) -> bool {
         matches!(self.ty, StorageType::Struct(_) | StorageType::Array(..) | StorageType::Mapping(..))

@@ -114,7 +114,8 @@ fn failed_callee(steps: &VecDeque<SourceStep>, last: usize) -> Option<usize> {
     let inner = steps.range(..last).rposition(|step| message_of(step).is_some_and(|it| !ptr::eq(it, message)))?;
     let callee = message_of(&steps[inner]).filter(|callee| callee.depth > message.depth && !has_succeeded(callee))?;
     let has_same_output = callee.ending()?.output == message.ending()?.output;
-    let is_in_same_statement = steps.range(inner + 1..=last).all(|step| step.kind == StepKind::Resumed);
+    let is_in_same_statement =
+        steps.range(inner + 1..=last).all(|step| matches!(step.kind, StepKind::Resumed | StepKind::Exit));
     let is_checked = steps[last].events.iter().any(|event| as_decision(event).is_some());
     let has_source = matches!(steps[inner].frame.callee, Callee::Code { .. });
     (has_same_output || is_in_same_statement && (has_source || !is_checked)).then_some(inner)

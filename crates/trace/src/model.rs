@@ -63,6 +63,8 @@ pub enum StepKind {
     Statement,
     /// A statement goes on after a call.
     Resumed,
+    /// A function has run its last statement. The step is at its closing brace.
+    Exit,
 }
 
 /// A call of an account, a function or a modifier.

@@ -1,10 +1,12 @@
 //! [`Paused`] is the whole machine at one step. A trace does not keep that: the transaction runs again up to the step.
 
 use crate::model::Frame;
-use alloy_primitives::{Bytes, U256};
+use alloy_primitives::{Address, Bytes, U256};
 use bellwether_evm::{code::Program, evm::Snapshot};
 use bellwether_source::compile::SourceRange;
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
+
+pub(crate) type TransientSlots = BTreeMap<(Address, U256), U256>;
 
 #[derive(Debug)]
 pub struct Paused {
@@ -12,11 +14,12 @@ pub struct Paused {
     /// The number of the step, with the omitted steps counted.
     pub(crate) step: usize,
     pub(crate) state: Snapshot,
+    pub(crate) transient: TransientSlots,
     /// The open calls of accounts, the outermost first.
     pub(crate) calls: Vec<PausedCall>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct PausedCall {
     pub(crate) frame: Arc<Frame>,
     pub(crate) program: Option<Arc<Program>>,
@@ -29,7 +32,7 @@ pub(crate) struct PausedCall {
     pub(crate) functions: Vec<PausedFunction>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct PausedFunction {
     pub(crate) frame: Arc<Frame>,
     pub(crate) statement: Option<SourceRange>,

@@ -21,9 +21,13 @@ use bellwether_world::{
 use std::{
     cell::RefCell,
     collections::{BTreeMap, BTreeSet},
+    ops::ControlFlow,
     rc::Rc,
-    sync::Arc,
+    sync::{Arc, mpsc},
 };
+
+/// The most copies of the machine that wait to be visited.
+const PAUSES_AHEAD: usize = 64;
 
 #[derive(Debug, Clone, Copy)]
 pub struct Replay<'a> {
@@ -78,19 +82,47 @@ impl<'a> Replay<'a> {
 
     /// Runs a transaction of this replay's trace again, up to a step.
     pub fn pause(self, trace: &SourceTrace, position: Position) -> Option<Paused> {
-        let traced = trace.transactions.get(position.transaction)?;
-        let messages = traced.steps.get(position.step)?.frame.ancestors();
-        let messages = messages.filter(|frame| matches!(frame.callee, Callee::Account(_)));
-        let (mut executor, recorder) = self.executor();
-        recorder
-            .borrow_mut()
-            .pause_at(traced.omitted + position.step, messages.map(|frame| frame.first_step).collect());
+        let (sender, receiver) = mpsc::channel();
+        self.run_pausing(trace, position.transaction, &[position.step], move |paused| sender.send(paused).is_ok());
+        receiver.try_iter().last()
+    }
 
+    /// Runs a transaction once more, and shows `visit` the machine at each of some steps, which are in order. A transaction that
+    /// starts again, as one with signatures does, shows them again. Returns false if `visit` has ended the run.
+    pub fn visit(
+        self,
+        trace: &SourceTrace,
+        transaction: usize,
+        steps: &[usize],
+        mut visit: impl FnMut(Position, &Paused) -> ControlFlow<()>,
+    ) -> bool {
+        let omitted = trace.transactions.get(transaction).map_or(0, |traced| traced.omitted);
+        // The executor owns its tracer, which therefore cannot borrow `visit`.
+        let (sender, receiver) = mpsc::sync_channel(PAUSES_AHEAD);
+        std::thread::scope(|scope| {
+            scope.spawn(move || self.run_pausing(trace, transaction, steps, move |paused| sender.send(paused).is_ok()));
+            receiver
+                .into_iter()
+                .all(|paused| visit(Position { transaction, step: paused.step - omitted }, &paused).is_continue())
+        })
+    }
+
+    fn run_pausing(
+        self,
+        trace: &SourceTrace,
+        transaction: usize,
+        steps: &[usize],
+        send: impl Fn(Paused) -> bool + 'static,
+    ) {
+        let Some((traced, action)) = trace.transactions.get(transaction).zip(self.action(transaction)) else { return };
+        let frames = steps.iter().filter_map(|step| traced.steps.get(*step)).flat_map(|step| step.frame.ancestors());
+        let messages = frames.filter(|frame| matches!(frame.callee, Callee::Account(_))).map(|frame| frame.first_step);
+        let (mut executor, recorder) = self.executor();
+        let numbers = steps.iter().map(|step| traced.omitted + step).collect();
+        let receive = Box::new(move |paused| send(Paused { transaction, ..paused }));
+        recorder.borrow_mut().pause_at(numbers, messages.collect(), receive);
         let harness = self.world();
-        let action = self.action(position.transaction)?;
         harness.world.act(&mut executor, &harness.calls, action, &traced.before);
-        let paused = recorder.borrow_mut().take_paused()?;
-        Some(Paused { transaction: position.transaction, ..paused })
     }
 
     fn action(self, index: usize) -> Option<Action<'a>> {

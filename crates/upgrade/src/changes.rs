@@ -3,7 +3,7 @@
 
 use super::{
     demonstration::{Demonstration, Upgrade},
-    harmless, last_upgrade, moved, old_slot, renames, report, stranded, table,
+    harmless, insertion, last_upgrade, moved, old_slot, renames, report, stranded, table,
 };
 use bellwether_evm::code::{ChangeKind, Clash, Layout, LayoutChange, StorageField, upgrade_layouts};
 use bellwether_finding::{Discovery, Finding, Words};
@@ -173,8 +173,11 @@ impl LayoutComparison<'_> {
         let table = table::of_changes([&self.old, &self.new], group, self.since);
         // The test of an old slot checks a single variable.
         let moved = Some(moved::among(&kept)).filter(|moved| moved.len() > 1 || old_slot.is_none()).unwrap_or_default();
-        let proof = Proof::of(Grounds::Layout(Box::new(LayoutFacts { old_slot, moved, table }))).assuming(assumption);
-        report::finding(harness, violation, proof, Words { what: claim.what, because }, claim.proof, self.discovery)
+        let insertion = insertion::of([&self.old, &self.new], &group[0], &harness.build);
+        let what = format!("the upgrade changes the storage layout: {}", claim.what);
+        let proof = Proof::of(Grounds::Layout(Box::new(LayoutFacts { old_slot, moved, table, insertion })))
+            .assuming(assumption);
+        report::finding(harness, violation, proof, Words { what, because }, claim.proof, self.discovery)
     }
 
     /// Pairs the old and the new place of each part of a change's new variable.

@@ -48,5 +48,5 @@ pub fn returned_words(executor: &mut Executor, state: &Snapshot, call: &Call) ->
     if outcome.status != Status::Success {
         return Vec::new();
     }
-    outcome.output.chunks_exact(32).map(U256::from_be_slice).collect()
+    bellwether_evm::abi_words(&outcome.output).collect()
 }

@@ -12,6 +12,7 @@ mod getter_kind;
 mod getters;
 mod harmless;
 mod initializer;
+mod insertion;
 mod last_upgrade;
 mod moved;
 mod namespaces;

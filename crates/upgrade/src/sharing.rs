@@ -72,7 +72,15 @@ fn access(harness: &Harness, contract: ContractId, slot: U256) -> Option<Functio
         let (target, moment) = (CallTarget::Account(SCRATCH, data.into()), state.moment());
         executor.execute(
             &state,
-            &Call { sender: DEFAULT_SENDER, target, value: U256::ZERO, moment, gas_limit: None, scripted: None },
+            &Call {
+                sender: DEFAULT_SENDER,
+                target,
+                value: U256::ZERO,
+                moment,
+                gas_limit: None,
+                is_batched: false,
+                scripted: None,
+            },
         );
         accessed_slots(&executor, SCRATCH).any(|it| it == slot)
     })

@@ -14,13 +14,13 @@ local function names(lead)
 end
 
 vim.api.nvim_create_user_command('Bellwether', function(call)
-  local command = require('bellwether').commands[call.args]
+  local command = require('bellwether').commands[call.args == '' and 'overview' or call.args]
   if command then
     command()
   else
     vim.notify(('Bellwether: no command %q; the commands are %s'):format(call.args, table.concat(names(''), ', ')), vim.log.levels.ERROR)
   end
-end, { nargs = 1, complete = names, desc = 'Bellwether: pause, resume, clear, test, tests, mutate, targets, unaccept, coverage, restart, stop, status, log' })
+end, { nargs = '?', complete = names, desc = 'Bellwether: overview, pause, resume, clear, test, tests, mutate, targets, unaccept, coverage, restart, stop, status, log' })
 
 require('bellwether.annotations').setup()
 

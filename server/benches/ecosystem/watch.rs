@@ -70,7 +70,7 @@ pub(crate) fn watch(command: &mut Command, wall_limit: Duration, cpu_limit: Dura
         thread::sleep(POLL);
     };
     let (wall, lines) = (started.elapsed(), lines.join().unwrap());
-    let stderr = lines.iter().flat_map(|(_, line)| line.bytes().chain([b'\n'])).collect();
+    let stderr = lines.iter().flat_map(|(_, line)| line.bytes().chain(*b"\n")).collect();
     let output = Output { status, stdout: stdout.join().unwrap(), stderr };
     Watched { output, lines, wall, cpu, peak, timed_out: stopped.is_some() }
 }

@@ -19,6 +19,8 @@ use std::{
 
 /// How long a squiggle is waited for, beyond the compiler's time.
 const LIMIT: Duration = Duration::from_secs(10);
+/// How long a new server gets to compile a project and break its check.
+const FAILURE_LIMIT: Duration = Duration::from_secs(60);
 /// How long a change of behaviour is waited for after the build.
 const DIFF_LIMIT: Duration = Duration::from_secs(10);
 /// The CPU time that is sampled after a save. It should include the end of the edit's search, which the timeline logs.
@@ -66,7 +68,7 @@ impl<'a> Editor<'a> {
 
     pub(crate) fn start(copy: &'a ProjectCopy, arguments: &Arguments) -> Self {
         let mut options = json!({ "workers": 1, "seed": arguments.seed, "diff.enabled": !arguments.without_diff });
-        if arguments.hovers {
+        if arguments.hovers || arguments.suspects.is_some() {
             options["calmByDefault"] = json!(true);
             options["hoverOnLine"] = json!(true);
         }
@@ -261,6 +263,45 @@ impl<'a> Editor<'a> {
             self.client.discard_unread();
         }
         Observed { hover, most_lens_changes: changes.into_values().max().unwrap_or(0) }
+    }
+
+    /// The hover of the first assertion or annotation of a file that fails.
+    pub(crate) fn hover_of_failing_check(&mut self, file: &str) -> Option<String> {
+        let path = self.copy.root.join(file);
+        self.client.open(&path);
+        let is_check = |it: &&Value| it["code"] == "assertion" || it["code"] == "annotation";
+        let range = |all: &[Value]| Some(all.iter().find(is_check)?["range"].clone());
+        let range = self.client.diagnostics_within(&path, FAILURE_LIMIT, range)?;
+        self.shrunk_hover_at(&json!({ "uri": uri(&path), "range": range }))
+    }
+
+    /// The hover of a test once it fails, or else that of the first failing test of its file.
+    pub(crate) fn hover_of_failing_test(&mut self, file: &str, name: &str) -> Option<String> {
+        let path = self.copy.root.join(file);
+        self.client.open(&path);
+        let started = Instant::now();
+        let test = loop {
+            std::thread::sleep(PAUSE);
+            let mut failed = self.tests_that_are("failed");
+            failed.retain(|test| test["location"]["uri"] == uri(&path));
+            match failed.iter().position(|test| test["name"] == name) {
+                Some(named) => break failed.swap_remove(named),
+                None if started.elapsed() > FAILURE_LIMIT => break failed.into_iter().next()?,
+                None => {}
+            }
+        };
+        self.shrunk_hover_at(&test["location"]).or_else(|| self.shrunk_hover_at(&test["failure"]))
+    }
+
+    fn shrunk_hover_at(&mut self, place: &Value) -> Option<String> {
+        let started = Instant::now();
+        loop {
+            let hover = self.hover_at(place)?;
+            if !hover.contains("not shrunk yet") || started.elapsed() > FAILURE_LIMIT {
+                return Some(hover);
+            }
+            std::thread::sleep(PAUSE);
+        }
     }
 
     fn hover_at(&mut self, place: &Value) -> Option<String> {

@@ -20,6 +20,7 @@ mod saves;
 mod sites;
 #[path = "../../tests/support/mod.rs"]
 mod support;
+mod suspects;
 mod timed_forge;
 
 use bellwether_source::compile::{Compiler, default_cache};
@@ -34,7 +35,7 @@ use std::{
 use support::forge;
 
 #[derive(Clone, Parser)]
-#[command(group(ArgGroup::new("measure").required(true).args(["mutants", "saves", "assertions"])))]
+#[command(group(ArgGroup::new("measure").required(true).args(["mutants", "saves", "assertions", "suspects"])))]
 struct Arguments {
     /// A project with its dependencies in place, and without tests that fork or use FFI.
     folder: PathBuf,
@@ -72,6 +73,9 @@ struct Arguments {
     /// each project.
     #[arg(long, value_name = "LIST")]
     assertions: Option<PathBuf>,
+    /// Print the hovers of the mistakes that this list has for the project, and count those that name the faulty function.
+    #[arg(long, value_name = "LIST")]
+    suspects: Option<PathBuf>,
     /// Trust the project.
     #[arg(long)]
     trust: bool,
@@ -106,6 +110,9 @@ fn main() {
 fn measure(arguments: &Arguments) {
     let name = arguments.folder.file_name().unwrap();
     let work = Path::new(env!("CARGO_TARGET_TMPDIR")).join("edit_loop").join(name);
+    if let Some(list) = &arguments.suspects {
+        return suspects::run(arguments, &work.join("project"), list);
+    }
     let copy = ProjectCopy::new(&arguments.folder, work.join("project"));
     if let Some(count) = arguments.saves {
         return saves::run(arguments, &copy, &work, count);

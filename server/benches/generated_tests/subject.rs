@@ -10,7 +10,7 @@ use bellwether_evm::code::Programs;
 use bellwether_finding::Finding;
 use bellwether_fuzzer::Options;
 use bellwether_source::{compile::Build, project::Project};
-use bellwether_testgen::{GeneratedTest, TestFiles, host_path, regression_path};
+use bellwether_testgen::{GeneratedTest, Subject as Origin, TestFiles, host_path, regression_path};
 use std::{
     collections::BTreeSet,
     fs,
@@ -53,8 +53,9 @@ impl Subject {
 
         // Each test is measured as the only one. Forge then runs all at once.
         let (mut rows, mut styles) = (Vec::new(), Vec::new());
-        for finding in &findings {
-            let generated = generate(finding, &project);
+        let subjects = Vec::from_iter(findings.iter().map(|finding| Origin::nearest(finding, &project)));
+        for subject in &subjects {
+            let (finding, generated) = (&subject.finding, generate(subject, &project));
             if let (Some(out), Ok((test, _))) = (&arguments.out, &generated) {
                 let folder = out.join(&self.name).join(format!("{}-{}", test.name, finding.id));
                 fs::create_dir_all(&folder)?;
@@ -72,8 +73,8 @@ impl Subject {
         }
         let mut written = Vec::new();
         for (row, style) in styles.into_iter().enumerate().filter_map(|(row, style)| Some((row, style?))) {
-            let (file, files) = test_files(&findings[row], &project)?;
-            let drafts = files.drafts(&findings[row], &project)?;
+            let (file, files) = test_files(&subjects[row].finding, &project)?;
+            let drafts = files.drafts(&subjects[row], &project)?;
             let test = drafts.get(style).or(drafts.last()).context("no draft")?;
             test.changes.iter().for_each(|change| self.copy.write(&change.path, &change.after));
             written.push(Written { row, file, name: test.name.clone() });
@@ -163,10 +164,10 @@ fn test_files(finding: &Finding, project: &Project) -> Result<(PathBuf, TestFile
 }
 
 /// The test that the editor keeps, and its index among the drafts.
-fn generate(finding: &Finding, project: &Project) -> Result<(GeneratedTest, usize)> {
-    let (_, files) = test_files(finding, project)?;
-    let drafts = files.drafts(finding, project)?;
-    let (test, _) = files.verified(drafts.clone(), finding, project, &mut compilers::compiler(&project.root, true))?;
+fn generate(subject: &Origin, project: &Project) -> Result<(GeneratedTest, usize)> {
+    let (_, files) = test_files(&subject.finding, project)?;
+    let drafts = files.drafts(subject, project)?;
+    let (test, _) = files.verified(drafts.clone(), subject, project, &mut compilers::compiler(&project.root, true))?;
     let style = drafts.iter().position(|it| *it == test).unwrap_or_default();
     Ok((test, style))
 }

@@ -70,7 +70,7 @@ impl Baseline {
         // The diff reports each file that fails. If the build names no file at all, the diff would see no edit.
         if before.sources.is_empty() && before.failed.is_empty() && before.has_errors() {
             let error = first_error(project, before);
-            bail!("the baseline ({}) does not compile: {error}; choose another revision", self.name);
+            bail!("the base ({}) does not compile: {error}; choose another revision", self.name);
         }
         Ok(Some(before.clone()))
     }

@@ -154,9 +154,13 @@ impl Baseline {
 
     /// The files of a build that the baseline lacks, or has with another text.
     pub(crate) fn changed_in(&self, build: &Build) -> BTreeSet<PathBuf> {
-        let is_new = |source: &Source| !source.foreign && !self.texts.contains_key(&source.path);
-        let changed = build.sources.iter().filter(|source| self.differs(source) || is_new(source));
+        let changed = build.sources.iter().filter(|source| self.differs(source) || self.lacks(source));
         changed.map(|source| source.path.clone()).collect()
+    }
+
+    /// Whether a file of the project is new.
+    pub(crate) fn lacks(&self, source: &Source) -> bool {
+        !source.foreign && !self.texts.contains_key(&source.path)
     }
 
     /// The baseline's production files that differ on disk.

@@ -76,6 +76,11 @@ impl Edits {
         hunks(before.as_bytes(), after.as_bytes())
     }
 
+    /// Whether the base lacks a file.
+    pub(super) fn is_new(&self, file: &Path) -> bool {
+        self.base.path_of(file).is_none_or(|old| !old.exists())
+    }
+
     /// The lines that the search aims at.
     pub(super) fn targets(&self, build: &Build) -> Vec<Lines> {
         let mut targets = Vec::new();

@@ -3,6 +3,7 @@
 use super::{
     affected::Affected,
     breakage::{Breakage, dead_functions, only_lacks_functions},
+    facts,
     search::{EarlyEnd, Outcome},
     subject::Subject,
     unseen,
@@ -48,6 +49,10 @@ impl Finished<'_> {
         diff.not_compared.extend_from_slice(&self.outcome.unchecked_rules);
         if self.outcome.early_end.is_none() {
             result.add_dead_functions(dead_functions(campaign, &diff.changes));
+        }
+        // A breakage is to be read first, and a check that is out of time ends now.
+        if self.outcome.early_end.is_none() && !self.outcome.has_same_bytecode {
+            facts::report(subject, build, campaign, &diff, result);
         }
         result.add_diff(name, diff);
         if !result.has_breakage() {

@@ -40,7 +40,7 @@ pub(super) fn report(subject: &Subject, build: &Arc<Build>, campaign: Option<&Ca
             (FileRole::Script, None) => {
                 result.add_unchecked_edit(name, &place, "nothing runs this script; call it from a test");
             }
-            (FileRole::Contract, Some(_)) if base.path_of(file).is_none_or(|old| !old.exists()) => {
+            (FileRole::Contract, Some(_)) if edits.is_new(file) => {
                 result.add_new_file(name, &place);
             }
             (_, None) if project.excluded(file) => {

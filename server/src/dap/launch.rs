@@ -7,7 +7,7 @@ use crate::{
 };
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether_evm::{code::Programs, evm::Status};
-use bellwether_finding::{Finding, Saved};
+use bellwether_finding::{Finding, Saved, created_contracts};
 use bellwether_fork::panics::Activity;
 use bellwether_search::tuning::overrides::search_rng;
 use bellwether_source::{
@@ -17,7 +17,7 @@ use bellwether_source::{
 use bellwether_trace::{DebugBuild, Replay};
 use bellwether_world::{
     harness::Harness,
-    input::{CallId, Generator, Sequence},
+    input::{Adapted, CallId, Generator, Sequence},
 };
 use serde::Deserialize;
 use serde_json::Value;
@@ -37,10 +37,26 @@ struct Configuration {
     finding: Option<Value>,
     /// `Contract.test`, or `FILE:Contract:test(uint256)`.
     test: Option<String>,
+    /// The run of a fact.
+    run: Option<FactRun>,
     /// The sequence of the test, as in a finding.
     calls: Option<Value>,
     #[serde(default)]
     stop_on_entry: bool,
+    #[serde(default)]
+    no_debug: bool,
+}
+
+/// A sequence with its world, in the fields that a finding has for them.
+#[derive(Deserialize)]
+struct FactRun {
+    contract: String,
+    contract_file: String,
+    suite: Option<String>,
+    suite_file: Option<String>,
+    sequence: Value,
+    #[serde(default)]
+    addresses: Vec<Value>,
 }
 
 pub(super) struct Launched {
@@ -50,6 +66,8 @@ pub(super) struct Launched {
     pub(super) finding: Option<Finding>,
     debug_build: Option<DebugBuild>,
     pub(super) stops_on_entry: bool,
+    /// Whether the run is only printed.
+    pub(super) is_without_debugging: bool,
     /// What the user should know of the run.
     pub(super) notes: Vec<String>,
 }
@@ -58,16 +76,25 @@ impl Launched {
     pub(super) fn of(arguments: &Value, trusted: bool, fork: &ForkArguments) -> Result<Self> {
         let configuration = Configuration::deserialize(arguments).context("the launch configuration is invalid")?;
         let folder = configuration.project.as_deref();
-        let (mut launched, project) = match (&configuration.finding, &configuration.test) {
-            (Some(finding), None) => Self::of_finding(finding, folder, trusted, fork)?,
-            (None, Some(test)) => {
-                let mut project = trust::open(folder.unwrap_or(Path::new(".")), trusted)?;
-                fork.configure(&mut project);
+        let open = || {
+            let mut project = trust::open(folder.unwrap_or(Path::new(".")), trusted)?;
+            fork.configure(&mut project);
+            anyhow::Ok(project)
+        };
+        let (mut launched, project) = match (&configuration.finding, &configuration.test, &configuration.run) {
+            (Some(finding), None, None) => Self::of_finding(finding, folder, trusted, fork)?,
+            (None, Some(test), None) => {
+                let project = open()?;
                 (Self::of_test(test, configuration.calls.as_ref(), &project, trusted)?, project)
             }
-            _ => bail!("the launch configuration needs either `finding` or `test`"),
+            (None, None, Some(run)) => {
+                let project = open()?;
+                (Self::of_run(run, &project, trusted)?, project)
+            }
+            _ => bail!("the launch configuration needs either `finding` or `test`, or the `run` of a fact"),
         };
         launched.stops_on_entry = configuration.stop_on_entry;
+        launched.is_without_debugging = configuration.no_debug;
         let mut compiler = Compiler::new(&cache_folder(&project), &project.root, trusted);
         match DebugBuild::of(&launched.harness, &launched.sequence, &project, &mut compiler) {
             Ok(debug_build) => launched.debug_build = debug_build,
@@ -81,7 +108,15 @@ impl Launched {
     }
 
     fn new(harness: Arc<Harness>, sequence: Sequence) -> Self {
-        Self { harness, sequence, finding: None, debug_build: None, stops_on_entry: false, notes: Vec::new() }
+        Self {
+            harness,
+            sequence,
+            finding: None,
+            debug_build: None,
+            stops_on_entry: false,
+            is_without_debugging: false,
+            notes: Vec::new(),
+        }
     }
 
     fn of_finding(
@@ -112,6 +147,33 @@ impl Launched {
             }
         };
         Ok((launched, replayed.project))
+    }
+
+    fn of_run(run: &FactRun, project: &Project, trusted: bool) -> Result<Self> {
+        let build = Arc::new(Compiler::new(&cache_folder(project), &project.root, trusted).build_linked(project));
+        let (contract, programs) =
+            (find_contract(&build, &run.contract_file, &run.contract)?, Arc::new(Programs::of(&build)));
+        let plan = |id| Harness::with_config(build.clone(), programs.clone(), id, &project.config);
+        let in_world = || match run.suite_file.as_deref().zip(run.suite.as_deref()) {
+            None => Ok(plan(contract)?),
+            Some((file, _)) if Harness::is_recording(file) => {
+                Harness::recorded_at(&project.root, file, (&build, &programs), contract)
+                    .map_err(|why| anyhow!("{file}: {why}"))
+            }
+            Some((file, name)) => Harness::made_for(
+                &plan(find_contract(&build, file, name)?)?,
+                contract,
+                &created_contracts(&run.sequence),
+            )
+            .ok_or_else(|| anyhow!("setUp() of {name} no longer creates a {}", run.contract)),
+        };
+        let harness = Activity::Planning.run(&run.contract, in_world)??;
+        let adapted = Adapted::read_with(&run.sequence, &run.addresses, &run.contract, &harness.calls)
+            .map_err(|why| anyhow!("`run`: {why}"))?;
+        if !adapted.is_whole {
+            bail!("`run` does not fit {} any more; ask for the facts again", run.contract);
+        }
+        Ok(Self::new(Arc::new(harness), adapted.sequence))
     }
 
     fn of_test(test: &str, calls: Option<&Value>, project: &Project, trusted: bool) -> Result<Self> {

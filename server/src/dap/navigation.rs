@@ -47,7 +47,7 @@ impl Move {
             |outer: &Frame, inner: &Frame| !ptr::eq(outer, inner) && inner.ancestors().any(|it| ptr::eq(it, outer));
         let is_in_transaction =
             || other.ancestors().last().map(ptr::from_ref) == own.ancestors().last().map(ptr::from_ref);
-        let starts = step.kind == StepKind::Statement;
+        let starts = matches!(step.kind, StepKind::Statement | StepKind::Exit);
         match self {
             Self::Into => starts,
             Self::Over => starts && !is_inside(own, other),

@@ -1,10 +1,10 @@
 //! A [`Session`] answers a client's requests about one traced run: it keeps the current step and the breakpoints.
 
-use super::{launch::Launched, navigation::Move, variables::References, wire::Connection};
+use super::{breakpoints::Breakpoints, launch::Launched, navigation::Move, variables::References, wire::Connection};
 use anyhow::Result;
 use bellwether_finding::TracedRun;
 use bellwether_source::compile::{SourceId, SourceRange};
-use bellwether_trace::{Callee, Failure, Frame, Inspector, Paused, Position, StepKind, Value};
+use bellwether_trace::{Callee, Failure, Frame, Inspector, Paused, Position, StepKind};
 use dapts::{
     Breakpoint, ContinueResponse, EvaluateArguments, EvaluateResponse, OutputEvent, OutputEventCategory, Request,
     ScopesArguments, ScopesResponse, SetBreakpointsArguments, SetBreakpointsResponse, Source, SourceArguments,
@@ -12,30 +12,35 @@ use dapts::{
     Thread, ThreadsResponse, VariablesArguments, VariablesResponse, event,
 };
 use serde::{Serialize, de::DeserializeOwned};
-use std::{collections::BTreeMap, fs, path::Path};
+use std::{fs, path::Path};
 
 const THREAD: u64 = 1;
 const NO_SOURCE: &str = "this run executes no statement of the project's sources";
+
+/// The numbers that the client gives the first line and the first column.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Origin {
+    pub(super) line: u32,
+    pub(super) column: u32,
+}
 
 pub(super) struct Session<'a> {
     launched: &'a Launched,
     run: &'a TracedRun<'a>,
     failure: Option<Failure>,
-    /// The number that the client gives the first line.
-    first_line: u32,
+    origin: Origin,
     /// `None` if no step has a statement.
     position: Option<Position>,
     /// The machine at `position`.
     paused: Option<Paused>,
     references: References,
-    /// The lines with a breakpoint, each with its condition.
-    breakpoints: BTreeMap<(SourceId, u32), Option<String>>,
+    breakpoints: Breakpoints,
 }
 
 type Answer<T> = Result<T, String>;
 
 impl<'a> Session<'a> {
-    pub(super) fn new(launched: &'a Launched, run: &'a TracedRun<'a>, first_line: u32) -> Self {
+    pub(super) fn new(launched: &'a Launched, run: &'a TracedRun<'a>, origin: Origin) -> Self {
         let trace = &run.trace;
         let failure = match &launched.finding {
             Some(finding) => finding.failure_in(run),
@@ -50,22 +55,22 @@ impl<'a> Session<'a> {
             launched,
             run,
             failure,
-            first_line,
+            origin,
             position,
             paused: None,
             references: References::default(),
-            breakpoints: BTreeMap::new(),
+            breakpoints: Breakpoints::default(),
         }
     }
 
     /// Answers requests until the client disconnects.
-    pub(super) fn serve(mut self, connection: &mut Connection<'_>) -> Result<()> {
+    pub(super) fn serve(mut self, connection: &mut Connection) -> Result<()> {
         connection.notify::<event::Initialized>(None)?;
         while let Some(request) = connection.receive()? {
             match (request.command.as_str(), Move::of_command(&request.command)) {
                 (_, Some(step)) => {
                     connection.respond(&request, Ok(ContinueResponse { all_threads_continued: Some(true) }))?;
-                    let reason = self.go(step);
+                    let reason = self.go(step, &mut || connection.is_interrupted());
                     self.stop(reason, connection)?;
                 }
                 ("configurationDone", _) => {
@@ -76,7 +81,7 @@ impl<'a> Session<'a> {
                         ..OutputEvent::default()
                     };
                     connection.notify::<event::Output>(output)?;
-                    self.stop(StoppedEventReason::Entry, connection)?;
+                    self.stop((!self.launched.is_without_debugging).then_some(StoppedEventReason::Entry), connection)?;
                 }
                 ("disconnect", _) => return connection.respond(&request, Ok(())),
                 ("setExceptionBreakpoints" | "pause", _) => connection.respond(&request, Ok(()))?,
@@ -108,36 +113,29 @@ impl<'a> Session<'a> {
         lines.join("\n") + "\n"
     }
 
-    /// Moves to the next stop. Going forwards, that is at the latest the failure or the last statement.
-    fn go(&mut self, step: Move) -> StoppedEventReason {
-        let trace = &self.run.trace;
-        let Some(from) = self.position else { return StoppedEventReason::Step };
+    /// Moves to the next stop, and stays if it is interrupted. `None` if the run has been continued to its end.
+    fn go(&mut self, step: Move, is_interrupted: &mut dyn FnMut() -> bool) -> Option<StoppedEventReason> {
+        let (trace, from) = (&self.run.trace, self.position?);
         for position in step.candidates(trace, from) {
             self.position = Some(position);
             let is_failure = self.failure.as_ref().is_some_and(|failure| failure.position == position);
             if step.ends_at(trace.step(from), trace.step(position)) || is_failure && !step.is_backwards() {
-                break;
+                return Some(StoppedEventReason::Step);
             }
-            if self.has_breakpoint(position) {
-                return StoppedEventReason::Breakpoint;
+            match self.breakpoints.stops_at(self.run, position, is_interrupted) {
+                Some(true) => return Some(StoppedEventReason::Breakpoint),
+                Some(false) => {}
+                None => {
+                    self.position = Some(from);
+                    return Some(StoppedEventReason::Pause);
+                }
             }
         }
-        StoppedEventReason::Step
+        (step != Move::Continue).then_some(StoppedEventReason::Step)
     }
 
-    fn has_breakpoint(&self, position: Position) -> bool {
-        let step = self.run.trace.step(position);
-        let Some(range) = step.range.filter(|_| step.kind == StepKind::Statement) else { return false };
-        let Some(condition) = self.breakpoints.get(&(range.0, self.run.trace.line(range))) else { return false };
-        let Some(condition) = condition else { return true };
-        let paused = self.run.replay.pause(&self.run.trace, position);
-        // A condition that has no value stops too, so that its mistake is seen.
-        let result = self.inspect(paused.as_ref(), 0, |inspector| inspector.evaluate(condition));
-        !matches!(result, Ok(Ok(variable)) if variable.value == Value::Bool(false))
-    }
-
-    fn stop(&mut self, reason: StoppedEventReason, connection: &mut Connection<'_>) -> Result<()> {
-        let Some(position) = self.position else {
+    fn stop(&mut self, reason: Option<StoppedEventReason>, connection: &mut Connection) -> Result<()> {
+        let Some((position, reason)) = self.position.zip(reason) else {
             return connection.notify::<event::Terminated>(dapts::TerminatedEvent::default());
         };
         self.paused = self.run.replay.pause(&self.run.trace, position);
@@ -162,17 +160,19 @@ impl<'a> Session<'a> {
     fn set_breakpoints(&mut self, arguments: SetBreakpointsArguments) -> SetBreakpointsResponse {
         let trace = &self.run.trace;
         let source = self.source_id(&arguments.source);
-        self.breakpoints.retain(|(file, _), _| Some(*file) != source);
+        self.breakpoints.clear(source);
         let is_edited =
             source.is_some_and(|id| arguments.source.source_reference.unwrap_or(0) == 0 && self.is_edited(id));
         let mut breakpoints = Vec::new();
         for wanted in arguments.breakpoints.unwrap_or_default() {
-            let line = wanted.line.saturating_add(1 - self.first_line);
+            let line = wanted.line.saturating_add(1 - self.origin.line);
             let has_line = |&(file, span): &SourceRange| {
                 Some(file) == source
                     && (trace.line((file, span))..=trace.build.source(file).lines.line(span.end)).contains(&line)
             };
-            let statement = trace.positions().filter_map(|position| trace.step(position).range).find(has_line);
+            let steps =
+                trace.positions().map(|position| trace.step(position)).filter(|step| step.kind != StepKind::Exit);
+            let statement = steps.filter_map(|step| step.range).find(has_line);
             let Some(range) = statement.filter(|_| !is_edited) else {
                 let message = if is_edited {
                     "The file was edited after this run."
@@ -182,10 +182,10 @@ impl<'a> Session<'a> {
                 breakpoints.push(Breakpoint { message: Some(message.to_owned()), ..Breakpoint::default() });
                 continue;
             };
-            self.breakpoints.insert((range.0, trace.line(range)), wanted.condition.filter(|it| !it.trim().is_empty()));
+            self.breakpoints.add((range.0, trace.line(range)), wanted.condition);
             breakpoints.push(Breakpoint {
                 verified: true,
-                line: Some(trace.line(range) + self.first_line - 1),
+                line: Some(trace.line(range) + self.origin.line - 1),
                 ..Breakpoint::default()
             });
         }
@@ -220,7 +220,12 @@ impl<'a> Session<'a> {
         let (line, column) = source.lines.position(&source.text, span.start);
         let separator = if definition.contract.is_empty() { "" } else { "." };
         let name = format!("{}{separator}{}", definition.contract, self.run.call(frame));
-        StackFrame { source: Some(self.source(id)), line: line + self.first_line - 1, column, ..bare_frame(name) }
+        StackFrame {
+            source: Some(self.source(id)),
+            line: line + self.origin.line - 1,
+            column: column + self.origin.column - 1,
+            ..bare_frame(name)
+        }
     }
 
     /// The client gets the traced text of a file that has been edited since.
@@ -244,7 +249,7 @@ impl<'a> Session<'a> {
     fn source_id(&self, source: &Source) -> Option<SourceId> {
         let sources = &self.run.trace.build.sources;
         if let Some(index) = source.source_reference.and_then(|reference| reference.checked_sub(1)) {
-            return Some(SourceId(index)).filter(|_| (index as usize) < sources.len());
+            return ((index as usize) < sources.len()).then_some(SourceId(index));
         }
         let path = Path::new(source.path.as_ref()?);
         let is_same_file = |real: std::path::PathBuf| {
@@ -297,7 +302,7 @@ impl<'a> Session<'a> {
 }
 
 fn answer<A: DeserializeOwned, T: Serialize>(
-    connection: &mut Connection<'_>,
+    connection: &mut Connection,
     request: &Request,
     handle: impl FnOnce(A) -> Answer<T>,
 ) -> Result<()> {

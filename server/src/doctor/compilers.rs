@@ -12,7 +12,7 @@ use semver::Version;
 use std::path::Path;
 
 /// The oldest Node that runs compilers from npm.
-const OLDEST_NODE: u32 = 20;
+const OLDEST_NODE: u32 = 26;
 
 /// Checks the compilers.
 pub(super) fn checks(project: &Project, trusted: bool, programs: &Programs, checks: &mut Vec<Check>) {
@@ -95,7 +95,7 @@ impl Subject<'_> {
 
 /// Checks Node and npm, which are needed for compilers from npm.
 fn of_node(is_needed: bool, programs: &Programs, checks: &mut Vec<Check>) {
-    let remedy = "install Node 20 or newer, with npm: they fetch and run solc where no native executable is available";
+    let remedy = "install Node 26 or newer, with npm: they fetch and run solc where no native executable is available";
     for name in ["node", "npm"] {
         let check = match programs.version(name) {
             Some(Ok(version)) => {

@@ -72,7 +72,7 @@ fn old_or_ok(about: &'static str, version: Result<String, String>, oldest: [u32;
     }
 }
 
-/// The folder name of the installed VS Code extension, such as `bellwether.bellwether-0.1.1`.
+/// The folder name of the installed VS Code extension, such as `bellwether.bellwether-0.2.0`.
 fn extension() -> Option<String> {
     let home = PathBuf::from(std::env::var_os(if cfg!(windows) { "USERPROFILE" } else { "HOME" })?);
     EXTENSIONS.iter().find_map(|folder| newest_in(&home.join(folder)))

@@ -104,7 +104,9 @@ impl Bucket {
                 Arc::new(builder.with_client_options(client).with_retry(retry).build()?)
             }
             Provider::Google => {
-                let builder = GoogleCloudStorageBuilder::from_env().with_bucket_name(name);
+                // Objects are deleted one at a time, and emulators lack the batch API.
+                let builder =
+                    GoogleCloudStorageBuilder::from_env().with_bucket_name(name).with_disable_bulk_delete(true);
                 Arc::new(builder.with_client_options(client).with_retry(retry).build()?)
             }
             Provider::Azure => {

@@ -23,7 +23,6 @@ pub(super) enum Link {
 impl Link {
     /// Opens and checks the connection, creating the store if it is missing.
     pub(super) async fn open(address: &Address) -> Result<Self, StoreError> {
-        install_cryptography();
         match address {
             Address::Folder(folder) => Objects::folder(folder).map(Self::Objects),
             Address::Bucket(bucket) => Objects::bucket(bucket).await.map(Self::Objects),
@@ -35,7 +34,6 @@ impl Link {
 
     /// Opens an existing store without creating anything.
     pub(super) async fn visit(address: &Address) -> Result<Self, StoreError> {
-        install_cryptography();
         match address {
             Address::Folder(folder) => Objects::visit_folder(folder).map(Self::Objects),
             Address::Bucket(bucket) => Objects::bucket(bucket).await.map(Self::Objects),
@@ -189,9 +187,4 @@ impl Link {
             Self::Nats(nats) => nats.take_format_warning(),
         }
     }
-}
-
-/// Installs the rustls provider. The engine installs the same one, so a second attempt may fail harmlessly.
-fn install_cryptography() {
-    let _ = rustls::crypto::ring::default_provider().install_default();
 }

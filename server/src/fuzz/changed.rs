@@ -60,6 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
+    #[expect(clippy::single_range_in_vec_init, reason = "these are lists of hunks")]
     fn hunks_cover_added_lines_and_neighbours_of_deletions() {
         let old = "a\nb\nc\nd\ne\n";
         for (new, lines) in [

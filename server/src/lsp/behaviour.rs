@@ -1,7 +1,11 @@
 //! The behaviour diff in the editor: diagnostics and a hover on each edit that changes behaviour, and a hint on each comment that
 //! accepts nothing.
 
-use super::{documents::Documents, project::results::Results};
+use super::{
+    documents::Documents,
+    facts::{FactStore, Subject},
+    project::results::Results,
+};
 use bellwether_diff::{Acceptance, Change, StaleAcceptance};
 use bellwether_finding::BEHAVIOUR;
 use bellwether_source::project::Level;
@@ -20,17 +24,22 @@ pub(super) struct Shown<'a> {
     /// The changes, most severe first. Never empty.
     pub(super) changes: Vec<&'a Change>,
     baseline: &'a str,
+    /// The summary of the function's changed facts, once they are known.
+    facts: Option<String>,
 }
 
 /// A file's behaviour-changing edits, except where the text has been edited again since.
-pub(super) fn shown<'a>(results: &'a Results, documents: &Documents, path: &Path) -> Vec<Shown<'a>> {
+pub(super) fn shown<'a>(results: &'a Results, documents: &Documents, facts: &FactStore, path: &Path) -> Vec<Shown<'a>> {
     let Some((baseline, report)) = results.behaviour.as_deref() else { return Vec::new() };
     let shown = report.edits.iter().filter(|edit| edit.edit.source.path == path).filter_map(|edit| {
         let locate =
             |span| documents.locate(path, &edit.edit.source.text, span, results.text_on_disk(path))?.unedited();
         let changes: Vec<&Change> = edit.changes.iter().map(Arc::as_ref).collect();
         changes.first()?;
-        Some(Shown { range: locate(edit.edit.changed)?, head: locate(edit.edit.head)?, changes, baseline })
+        let subject = edit.edit.definition().and_then(|(_, span)| Subject::of(results, &edit.edit.source, span));
+        let known = subject.and_then(|subject| facts.known(subject)).filter(|(_, facts)| facts.has_changes());
+        let facts = known.and_then(|(_, facts)| facts.summary());
+        Some(Shown { range: locate(edit.edit.changed)?, head: locate(edit.edit.head)?, changes, baseline, facts })
     });
     shown.collect()
 }
@@ -79,7 +88,17 @@ impl Shown<'_> {
     pub(super) fn diagnostic(&self, change: &Change) -> Diagnostic {
         let severity =
             if change.level == Level::Warning { DiagnosticSeverity::WARNING } else { DiagnosticSeverity::HINT };
-        diagnostic(self.range, severity, format!("{}{}", change.prefix(), change.message.replace('`', "")))
+        let facts = self.facts.clone().filter(|_| change.level == Level::Hint);
+        diagnostic(
+            self.range,
+            severity,
+            format!("{}{}", change.prefix(), facts.unwrap_or_else(|| change.message.replace('`', ""))),
+        )
+    }
+
+    /// The first change in one line.
+    pub(super) fn headline(&self) -> String {
+        format!("Compared with {}: {}", self.baseline, self.changes[0].message)
     }
 
     pub(super) fn hover(&self, markdown: bool) -> String {

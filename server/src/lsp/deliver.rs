@@ -3,7 +3,7 @@
 use super::{
     client::{
         coverage,
-        outbox::{Deliveries, Outgoing, Question},
+        outbox::{Deliveries, Offer, Outgoing, Question},
         settings::SECTION,
         status, test_item,
     },
@@ -101,6 +101,12 @@ async fn ask(request: Outgoing, client: Client, events: Sender<ServerEvent>) {
         Outgoing::CreateProgress(number) => {
             let allowed = client.create_work_done_progress(token(number)).await.is_ok();
             ServerEvent::ProgressAllowed { number, allowed }
+        }
+        Outgoing::Offer(Offer { words, button, answer }) => {
+            let action = MessageActionItem { title: button.to_owned(), properties: HashMap::new() };
+            let chosen = client.show_message_request(MessageType::INFO, words, Some(vec![action])).await;
+            let _ = answer.send(chosen.is_ok_and(|action| action.is_some()));
+            return;
         }
         Outgoing::Ask(Question { workspace, words }) => {
             let actions = [trust::YES, trust::NO]

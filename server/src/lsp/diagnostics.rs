@@ -1,10 +1,12 @@
 //! Converts findings, compiler messages and configuration problems to LSP diagnostics. `publish` sends them.
 
 use super::{
-    behaviour,
+    annotation_errors, behaviour,
     client::capabilities::Capabilities,
     documents::{Documents, TrackedRange},
-    edit_marks, mutants, pages,
+    edit_marks,
+    facts::FactStore,
+    mutants, pages,
     project::{
         FuzzedProject,
         build::{BuildFailure, Compiled},
@@ -15,7 +17,7 @@ use super::{
 use bellwether_finding::{BEHAVIOUR, Finding, MUTANT, Pattern, StoryStep, TurningPoint};
 use bellwether_oracle::oracle::{UserCheck, traits};
 use bellwether_source::{
-    compile::{self, AnnotationFix, Severity, SourceId, Span},
+    compile::{self, Severity, SourceId, Span},
     project::{CompilerDiagnostics, FileRole, Level, ProjectError},
 };
 use serde_json::Value;
@@ -46,8 +48,8 @@ const NOT_SHRUNK: &str = " (not shrunk yet)";
 pub(super) struct DiagnosticsContext<'a> {
     pub(super) documents: &'a Documents,
     pub(super) capabilities: &'a Capabilities,
-    /// Whether the client shows diagnostics inside hovers. If so, the compared values and state changes go in the
-    /// diagnostic instead of the hover.
+    pub(super) facts: &'a FactStore,
+    /// Whether the client shows diagnostics inside hovers. If so, the calls are left to the hover.
     pub(super) is_beside_hover: bool,
 }
 
@@ -55,6 +57,11 @@ pub(super) struct DiagnosticsContext<'a> {
 pub(super) fn is_finding(diagnostic: &Diagnostic) -> bool {
     let is_oracle = |code: &NumberOrString| matches!(code, NumberOrString::String(code) if ![TARGET, NOT_FUZZED, BEHAVIOUR, MUTANT].contains(&code.as_str()));
     diagnostic.source.as_deref() == Some(OURS) && diagnostic.code.as_ref().is_some_and(is_oracle)
+}
+
+/// Whether a diagnostic is a finding that editors list as a problem. They leave out hints.
+pub(super) fn is_listed(diagnostic: &Diagnostic) -> bool {
+    is_finding(diagnostic) && diagnostic.severity != Some(DiagnosticSeverity::HINT)
 }
 
 /// The project's files that have diagnostics.
@@ -116,8 +123,9 @@ impl DiagnosticsContext<'_> {
         let findings = by_file.findings.get(path).into_iter().flatten();
         let mut diagnostics: Vec<Diagnostic> =
             findings.filter_map(|pattern| self.of_finding(results, pattern)).collect();
-        diagnostics
-            .extend(behaviour::shown(results, self.documents, path).iter().flat_map(behaviour::Shown::diagnostics));
+        diagnostics.extend(
+            behaviour::shown(results, self.documents, self.facts, path).iter().flat_map(behaviour::Shown::diagnostics),
+        );
         diagnostics.extend(behaviour::stale(results, self.documents, path).into_iter().map(|(_, shown)| shown));
         diagnostics.extend(edit_marks::of_file(results, self.documents, path));
         diagnostics.extend(mutants::missed(results, self.documents, path).iter().map(mutants::Missed::diagnostic));
@@ -178,7 +186,7 @@ impl DiagnosticsContext<'_> {
         };
         let what = match failing_setup(finding) {
             Some(why) => format!("all tests of {} fail, since {why}", finding.contract),
-            None => finding.told(" → "),
+            None => finding.headline(" → "),
         };
         let message = format!("{what}{more}{fast}{pending}");
         let page = self.capabilities.code_description.then(|| pages::of_oracle(finding.violation.oracle)).flatten();
@@ -196,10 +204,10 @@ impl DiagnosticsContext<'_> {
             return Some(Diagnostic { severity: Some(DiagnosticSeverity::HINT), message, ..shared });
         }
         let related = || {
-            let steps = finding.summary().steps.iter().enumerate();
+            let steps = finding.summary().steps.iter().enumerate().filter(|_| !self.is_beside_hover);
             let steps = steps.filter_map(|(index, step)| self.related(finding, index, step));
-            let steps =
-                steps.chain(finding.turning_point.as_ref().and_then(|point| self.related_write(finding, point)));
+            let turning_point = finding.turning_point.as_ref().filter(|_| !self.is_beside_hover);
+            let steps = steps.chain(turning_point.and_then(|point| self.related_write(finding, point)));
             let causes = finding.related().iter().filter_map(|(range, role)| {
                 Some(DiagnosticRelatedInformation {
                     location: self.location(finding, *range)?,
@@ -212,14 +220,9 @@ impl DiagnosticsContext<'_> {
             let steps = check.into_iter().chain(self.related_dependency(finding)).chain(steps).chain(causes);
             steps.chain(copies.iter().filter_map(|copy| self.related_copy(results, copy))).collect()
         };
-        // Inside a hover the diagnostic comes first, so include the cause and the fix in it.
-        let cause = finding.known_cause().unwrap_or_default().iter().map(ToString::to_string);
-        let details =
-            finding.comparison.told().into_iter().chain(cause).chain(finding.fix().map(|fix| format!("Fix: {fix}")));
-        let details = details.filter(|_| self.is_beside_hover).map(|line| format!("\n{}", line.replace('`', "")));
         Some(Diagnostic {
             severity: Some(severity_of(finding.level)),
-            message: message + &String::from_iter(details),
+            message,
             related_information: self.capabilities.related_information.then(related),
             ..shared
         })
@@ -245,22 +248,12 @@ impl DiagnosticsContext<'_> {
         Some(Diagnostic { range, ..shown })
     }
 
-    /// The errors in a file's annotations, skipping annotations edited since the build. A near miss may be an ordinary
-    /// comment, so it is only a warning.
-    fn of_invalid_annotations(self, compiled: &Compiled, path: &Path) -> Vec<Diagnostic> {
-        let mut errors = compiled.build.annotation_errors();
-        errors.retain(|((source, _), _)| compiled.build.source(*source).path == path);
-        let Some(text) = errors.first().map(|((source, _), _)| &compiled.build.source(*source).text) else {
-            return Vec::new();
-        };
-        let near_misses = BTreeSet::from_iter(AnnotationFix::of_near_misses(text).iter().map(|it| it.span));
-        let tracker = self.documents.tracker(path, text, None);
-        let diagnostics = errors.into_iter().filter_map(|((_, span), message)| {
-            let severity =
-                if near_misses.contains(&span) { DiagnosticSeverity::WARNING } else { DiagnosticSeverity::ERROR };
-            Some(Diagnostic { range: tracker.locate(span)?.unedited()?, ..ours(None, severity, message) })
-        });
-        diagnostics.collect()
+    /// A near miss may be an ordinary comment, so it is only a warning.
+    fn of_invalid_annotations(self, compiled: &Compiled, path: &Path) -> impl Iterator<Item = Diagnostic> {
+        annotation_errors::of_file(&compiled.build, self.documents, path).into_iter().map(|error| {
+            let severity = if error.is_near_miss { DiagnosticSeverity::WARNING } else { DiagnosticSeverity::ERROR };
+            Diagnostic { range: error.range, ..ours(None, severity, error.message) }
+        })
     }
 
     /// The diagnostic of a changed line that was not reached; `None` while the line is being edited.
@@ -309,10 +302,7 @@ impl DiagnosticsContext<'_> {
         let definition = step.definition.unwrap_or((contract.source, contract.span));
         let location = self.location(finding, finding.harness.build.shown_range(definition))?;
         let wait = if step.wait.is_empty() { String::new() } else { format!("after {}, ", step.wait) };
-        let mut message = format!("{}. {wait}{}: {} → {}", index + 1, step.sender, step.call, step.ending);
-        for change in step.told_changes().filter(|_| self.is_beside_hover) {
-            message += &format!("\n     {change}");
-        }
+        let message = format!("{}. {wait}{}: {} → {}", index + 1, step.sender, step.call, step.ending);
         Some(DiagnosticRelatedInformation { location, message })
     }
 
@@ -348,7 +338,7 @@ impl DiagnosticsContext<'_> {
         Some(Location::new(self.documents.uri(&source.path)?, range))
     }
 
-    fn of_compiler(self, compiled: &Compiled, diagnostic: &compile::Diagnostic) -> Option<Diagnostic> {
+    pub(super) fn of_compiler(self, compiled: &Compiled, diagnostic: &compile::Diagnostic) -> Option<Diagnostic> {
         let text = match compiled.build.source_at(&diagnostic.file) {
             Some(source) => &compiled.build.source(source).text,
             None => compiled.texts.get(&diagnostic.file).map_or("", String::as_str),

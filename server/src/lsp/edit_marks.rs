@@ -43,27 +43,27 @@ fn reverting_functions(results: &Results, documents: &Documents, path: &Path) ->
     marks
 }
 
-/// A mark on an edit, if the calls that break a rule run it, and no earlier save had that finding.
+/// A mark on an edit, if it is the cause of a broken rule, and no earlier save had that finding.
 fn broken_rule(results: &Results, documents: &Documents, edit: &Edit) -> Option<Diagnostic> {
-    let finding = results
-        .introduced_findings()
-        .find(|finding| finding.is_serious() && is_rule(finding, edit) && runs(finding, edit))?;
+    let finding = results.introduced_findings().find(|finding| {
+        finding.is_serious() && finding.knows_suspect() && is_rule(finding, edit) && is_cause(finding, edit)
+    })?;
     let path = &edit.source.path;
     let range = documents.locate(path, &edit.source.text, edit.changed, results.text_on_disk(path))?.unedited()?;
     let rule = results.locate(finding, documents)?.unedited()?;
     let location = Location::new(documents.uri(&finding.path)?, rule);
     let message = format!("since this edit: {} ({}:{})", finding.what, finding.file, finding.lines.line);
-    let related = DiagnosticRelatedInformation { location, message: finding.told(" → ") };
+    let related = DiagnosticRelatedInformation { location, message: finding.headline(" → ") };
     Some(Diagnostic {
         related_information: Some(vec![related]),
         ..diagnostic(range, DiagnosticSeverity::WARNING, message)
     })
 }
 
-/// The edits that the calls of a finding run, if it has come with a save.
+/// The edits that may be the cause of a finding, if it has come with a save.
 pub(super) fn edits_behind<'a>(results: &'a Results, finding: &'a Finding) -> impl Iterator<Item = &'a Edit> {
     let is_new = results.introduced_findings().any(|new| new.id == finding.id);
-    results.edits().filter(move |edit| is_new && runs(finding, edit))
+    results.edits().filter(move |edit| is_new && is_cause(finding, edit))
 }
 
 /// An annotation, an invariant, or an assertion of production code outside the edited function.
@@ -83,14 +83,14 @@ fn is_annotation(finding: &Finding) -> bool {
     traits(finding.violation.oracle).user_check == Some(UserCheck::Annotation)
 }
 
-fn runs(finding: &Finding, edit: &Edit) -> bool {
+/// Whether the suspect or the last call runs an edit. The other calls only lead to the failure.
+fn is_cause(finding: &Finding, edit: &Edit) -> bool {
     let build = &finding.harness.build;
     let source = build.source_at(&edit.source.path).filter(|id| build.source(*id).text == edit.source.text);
     let Some(source) = source.filter(|_| !edit.function.is_empty()) else { return false };
     let lines = Lines::of(build, &finding.harness.programs);
     let wanted = [edit.changed, edit.head].map(|span| (source, edit.source.lines.line(span.start)));
-    finding
-        .blocks
-        .iter()
-        .any(|(program, block)| lines.of_block(program, block).iter().any(|line| wanted.contains(line)))
+    let mut of_suspect = finding.suspect().into_iter().flat_map(|suspect| suspect.blocks.iter());
+    finding.passed.iter().any(|line| wanted.contains(line))
+        || of_suspect.any(|(program, block)| lines.of_block(program, block).iter().any(|line| wanted.contains(line)))
 }

@@ -57,6 +57,8 @@ pub(super) enum ServerEvent {
     Recorded(PathBuf),
     /// The causes of some failures have been found.
     Explained { has_panicked: bool },
+    /// The facts of an edited function have been found.
+    FactsFound,
     /// A compiler download finished or failed.
     Fetched,
     /// Records arrived from other machines.

@@ -1,8 +1,7 @@
-//! The [`Explainer`] finds the causes that diagnostics show: those of the findings in open files, and those of edited functions that
-//! never succeed. Each takes a replay, so they are found on a thread of the lowest priority.
+//! The [`Explainer`] finds the causes that marks in edited code show: the suspects of new findings, and why an edited function never
+//! succeeds. Each takes a replay, so they are found on a thread of their own.
 
 use super::{documents::Documents, event::ServerEvent, project::results::Results, throttle::are_same};
-use bellwether_campaign::yield_to_others;
 use bellwether_finding::Finding;
 use bellwether_fork::panics::contain;
 use bellwether_fuzzer::FurthestCall;
@@ -30,13 +29,12 @@ enum Job {
 }
 
 impl Explainer {
-    /// Starts the work that is due. A finding's cause is needed only `in_diagnostics`, since a hover can ask for it. Returns whether
-    /// the edited functions that never succeed have changed.
+    /// Starts the work that is due. Returns whether the edited functions that never succeed have changed.
     pub(super) fn poll(
         &mut self,
         results: Vec<Arc<Results>>,
         documents: &Documents,
-        in_diagnostics: bool,
+
         events: &Sender<ServerEvent>,
     ) -> bool {
         let open = Vec::from_iter(documents.paths().cloned());
@@ -47,12 +45,9 @@ impl Explainer {
         let reverting = Vec::from_iter(calls.iter().map(|call| call.function.clone()));
         let mut jobs =
             Vec::from_iter(calls.into_iter().filter(|call| call.known_cause().is_none()).cloned().map(Job::Revert));
-        if in_diagnostics {
-            let findings = results.iter().flat_map(|results| results.findings());
-            let findings = findings
-                .filter(|finding| finding.shrunk && finding.known_cause().is_none() && open.contains(&finding.path));
-            jobs.extend(findings.cloned().map(Job::Finding));
-        }
+        let findings =
+            results.iter().filter(|results| results.is_calm()).flat_map(|results| results.introduced_findings());
+        jobs.extend(findings.filter(|finding| !finding.knows_suspect()).cloned().map(Job::Finding));
         jobs.truncate(BATCH);
         if jobs.is_empty() {
             self.seen = (results, open);
@@ -73,7 +68,6 @@ impl Explainer {
 
     fn start(&mut self, jobs: Vec<Job>, events: Sender<ServerEvent>) {
         let work = move || {
-            yield_to_others();
             let has_panicked = contain(|| jobs.iter().for_each(Job::run)).is_err();
             // The receiver is gone once the server has shut down.
             let _ = events.send(ServerEvent::Explained { has_panicked });
@@ -85,7 +79,7 @@ impl Explainer {
 impl Job {
     fn run(&self) {
         match self {
-            Self::Finding(finding) => _ = finding.cause(),
+            Self::Finding(finding) => _ = finding.suspect(),
             Self::Revert(call) => _ = call.cause(),
         }
     }

@@ -1,33 +1,32 @@
-//! Code lenses that show verdicts and coverage above contracts, functions, tests and annotations.
+//! Code lenses that show verdicts and coverage above contracts, functions, tests, assertions and annotations.
 //! `requests/code_lens.rs` positions them, and `lens_refresh.rs` requests refreshes.
 
-mod calm;
 mod edits;
+mod found;
 mod lens;
+pub(super) mod pending;
 mod settling;
-mod words;
+pub(super) mod words;
 
-use super::{
-    client::test_item::TestCounts,
-    project::{
-        measured::{Measured, state},
-        results::Results,
-    },
+use super::project::{
+    measured::{Measured, state},
+    results::Results,
 };
 use bellwether_finding::Finding;
 use bellwether_fuzzer::{
     ContractSurvey, FunctionSurvey,
-    verdict::{Test, Verdict},
+    verdict::{CheckVerdict, Skip, SkipKind, Test, Verdict},
 };
+use bellwether_report::no_check_ran;
 use bellwether_source::compile::{Source, Span};
-use calm::Calm;
-pub(super) use calm::PENDING;
+use bellwether_world::harness::HarnessKind;
+pub(super) use found::Found;
 pub(super) use lens::{Lens, head};
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,
+    sync::Arc,
 };
-pub(super) use words::stale;
 
 /// All lenses of a file; empty if lenses are disabled.
 pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>> {
@@ -39,8 +38,12 @@ pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>>
     let earlier = results.earlier_measurements().map(|it| verdicts(results, it, path));
     let verdicts = earlier.fold(verdicts(results, measured, path), settling::keep_earlier);
     if results.is_calm() {
-        let scores = scores(results, path);
-        return not_fuzzed(results, path).chain(verdicts.into_iter().filter_map(calmed)).chain(scores).collect();
+        // A failure stands until it is replayed.
+        let is_broken = results.does_not_compile(path);
+        let shown = verdicts.into_iter().filter(|lens| !lens.is_minor);
+        let lenses = not_fuzzed(results, path).chain(shown).chain(scores(results, path));
+        let is_stale = |lens: &Lens<'_>| is_broken || lens.is_stale && lens.title.starts_with('✓');
+        return lenses.map(|lens| Lens { is_stale: is_stale(&lens), ..lens }).collect();
     }
     let edits = results.behaviour.iter().flat_map(|it| &it.1.edits).filter(|it| it.edit.source.path == path);
     let edits = edits.filter(|edit| !edit.is_only_new()).map(|edit| {
@@ -53,11 +56,13 @@ pub(super) fn of_file<'a>(results: &'a Results, path: &'a Path) -> Vec<Lens<'a>>
     lenses.map(|lens| Lens { is_stale: is_stale || lens.is_stale, ..lens }).collect()
 }
 
-/// A lens with its calm title. Only a result of this build keeps its check mark.
-fn calmed(lens: Lens<'_>) -> Option<Lens<'_>> {
-    let title = lens.calm_title.clone()?;
-    let title = if lens.is_stale && title.starts_with('✓') { PENDING.to_owned() } else { title };
-    Some(Lens { title, is_stale: false, explanation: format!("{}. {}", lens.title, lens.explanation), ..lens })
+/// The title of a lens whose result is for earlier code.
+pub(super) fn stale_title(results: &Results, path: &Path, title: &str) -> String {
+    match results.is_calm() {
+        true if results.does_not_compile(path) => Skip::DOES_NOT_COMPILE.to_owned(),
+        true => Skip::PENDING.to_owned(),
+        false => words::stale(title),
+    }
 }
 
 /// The lenses with the results of mutation testing.
@@ -66,10 +71,9 @@ fn scores<'a>(results: &'a Results, path: &'a Path) -> impl Iterator<Item = Lens
     scores.map(|(source, function, title)| Lens::above(source, function, title, words::SCORE.to_owned()))
 }
 
-/// The lenses of a file's fuzzed contracts, annotations, functions and tests in one measurement.
+/// The lenses of a file's fuzzed contracts, checks, functions and tests in one measurement.
 fn verdicts<'a>(results: &'a Results, measured: &'a Measured, path: &'a Path) -> Vec<Lens<'a>> {
-    let calm = results.is_calm().then_some(Calm { results, measured });
-    let file = File { path, results, measured, calm, findings: results.findings().map(|finding| &**finding).collect() };
+    let file = File { path, results, measured, findings: results.listed_findings().collect() };
     let is_left_out = |contract: &ContractSurvey| {
         let harness = &contract.harness;
         let name = harness.build.qualified_name(harness.contract);
@@ -79,8 +83,8 @@ fn verdicts<'a>(results: &'a Results, measured: &'a Measured, path: &'a Path) ->
     let tests = file.of_tests();
     let is_test = |lens: &Lens<'_>| tests.iter().any(|test| test.subject == lens.subject);
     let functions = Vec::from_iter(file.of_functions().into_iter().filter(|lens| !is_test(lens)));
-    let contracts = fuzzed.flat_map(|contract| file.of_contract(contract));
-    contracts.chain(file.of_annotations()).chain(functions).chain(tests).collect()
+    let contracts = fuzzed.filter_map(|contract| file.of_contract(contract));
+    contracts.chain(file.of_checks()).chain(functions).chain(tests).collect()
 }
 
 /// The lenses for a file's unfuzzed contracts.
@@ -90,7 +94,7 @@ fn not_fuzzed<'a>(results: &'a Results, path: &Path) -> impl Iterator<Item = Len
         Lens::above(
             contract.source(),
             name,
-            words::not_fuzzed(&contract.why),
+            words::with_reason(Skip::NOT_FUZZED, &contract.why),
             format!("{contract}. {}", words::QUICK_FIX),
         )
     })
@@ -101,66 +105,43 @@ struct File<'a> {
     path: &'a Path,
     results: &'a Results,
     measured: &'a Measured,
-    calm: Option<Calm<'a>>,
-    findings: Vec<&'a Finding>,
+
+    findings: Vec<&'a Arc<Finding>>,
 }
 
 /// A function's coverage in each contract that contains it.
 type InContracts<'a> = Vec<(&'a ContractSurvey, &'a FunctionSurvey)>;
 
 impl<'a> File<'a> {
-    /// The lenses above a contract, if it is in this file.
-    fn of_contract(&self, contract: &'a ContractSurvey) -> Vec<Lens<'a>> {
+    /// The lens above a contract, if it is in this file.
+    fn of_contract(&self, contract: &'a ContractSurvey) -> Option<Lens<'a>> {
         let (harness, tests) = (&contract.harness, &self.measured.tests);
         let (source, span) = harness.build.shown_at(harness.contract);
         let source: &Source = harness.build.source(source);
         if source.path != self.path {
-            return Vec::new();
+            return None;
         }
-        let name = harness.build.qualified_name(harness.contract);
-        let own_tests =
-            Vec::from_iter(tests.list.iter().filter(|test| test.build.qualified_name(test.contract) == name));
-        let is_its = |finding: &&&Finding| {
-            finding.harness.build.qualified_name(finding.harness.contract) == name
-                || finding.path == harness.build.source(harness.compiled().source).path
-                    && harness.compiled().span.contains(finding.span)
-                || contract.fails_with(finding)
-                || own_tests.iter().any(|test| test.finding() == Some(&finding.id))
-        };
-        let its = Found::of(self.findings.iter().filter(is_its).copied());
-        let verdict = match contract.verdict(its.serious, tests) {
-            // Only the function is marked, but its contract gets no ✓ meanwhile.
-            verdict if !verdict.is_violated() && contract.functions.iter().any(|it| self.breaks_rule(contract, it)) => {
-                Verdict::skipped(
-                    edits::TO_REVIEW,
-                    "a function breaks a rule of the baseline",
-                    "fix it, or accept the change",
-                )
-            }
-            verdict => verdict,
-        };
-        let is_inconclusive = verdict.skip().is_some();
-        let verdict = verdict.unless_searching(contract.is_searching_check());
-        let counts: TestCounts = own_tests.iter().map(|test| state(test)).collect();
-        let subject = if harness.build.is_wrapper(harness.contract) { span } else { harness.compiled().span };
-        let lens =
-            |title| Lens { span, is_inconclusive, ..Lens::above(source, subject, title, words::explanation(&verdict)) };
-        let broken = contract.functions.iter().find_map(|function| self.broken_test(contract, function));
-        let calm_title = self.calm.as_ref().map(|calm| calm.of_contract(contract, &verdict));
-        let first = Lens {
-            finding: its.first.or(broken),
-            calm_title,
-            ..lens(words::of_contract(contract, &verdict, counts, its.minor))
-        };
-        let never = words::never_succeeded(&contract.never_succeeded).filter(|_| its.serious == 0).map(lens);
-        let proof = contract
-            .assertions_hold
-            .then(|| Lens { explanation: words::PROOF.to_owned(), ..lens(words::PROVED.to_owned()) });
-        [first].into_iter().chain(never).chain(proof).collect()
-    }
+        let its = Found::of_contract(contract, tests, &self.findings);
+        let verdict = contract.verdict(its.serious, tests);
+        let is_final = verdict.is_violated() || verdict.skip().is_some_and(Skip::is_given_up);
+        let is_pending = !is_final && pending::is_pending(self.results, self.measured, contract);
 
-    fn breaks_rule(&self, contract: &ContractSurvey, function: &FunctionSurvey) -> bool {
-        edits::of(self.results, contract, function).is_some_and(|edit| edits::breaks_rule(self.results, edit))
+        let mut parts = words::of_code(&verdict, its.minor);
+        parts.extend(no_check_ran(&contract.functions_without_checks(tests)).filter(|_| !is_final));
+        if is_pending && self.results.is_calm() {
+            parts = vec![Skip::PENDING.to_owned()];
+        } else if !self.results.is_calm() && contract.executions > 0 && harness.kind() != HarnessKind::Test {
+            parts.extend(words::covered(contract.branches));
+            parts.push(words::transactions(contract.executions));
+        }
+        let subject = if harness.build.is_wrapper(harness.contract) { span } else { harness.compiled().span };
+        let broken = contract.functions.iter().find_map(|function| self.broken_test(contract, function));
+        Some(Lens {
+            span,
+            is_inconclusive: verdict.skip().is_some() && !self.results.is_calm(),
+            finding: its.first.or(broken),
+            ..Lens::above(source, subject, parts.join(" · ").replace('`', ""), words::explanation(&verdict))
+        })
     }
 
     /// The finding id of the first failing test that is blamed on a function.
@@ -194,64 +175,81 @@ impl<'a> File<'a> {
             );
             let (contract, function) =
                 best_covered(span, source, surveys).filter(|_| !source.is_test || here.first.is_some())?;
-            let mut verdict = contract.function_verdict(function, here.serious, &self.measured.tests);
-            if !verdict.is_violated() && self.breaks_rule(contract, function) {
-                verdict = Verdict::Violated(edits::BREAKS_RULE.to_owned());
-            }
-            let is_inconclusive = verdict.skip().is_some();
-            let verdict = verdict.unless_searching(contract.is_searching_assertion(function.definition));
-            let title = words::of_function(function, &verdict, here.minor, &contract.evaluations(function.definition));
-            let finding = here.first.or_else(|| self.broken_test(contract, function));
-            let calm_title = self.calm.as_ref().and_then(|calm| calm.of_function(contract, function, &verdict));
+            let verdict = contract.function_verdict(function, here.serious, &self.measured.tests);
+            let title = self.function_title(contract, function, &verdict, here.minor);
+            let is_disabled = verdict.skip().is_some_and(|skip| skip.kind == SkipKind::Disabled);
+            let is_unreached = !is_disabled && self.results.settled().is_unreached(contract, function);
             Some(Lens {
-                finding,
-                is_inconclusive,
-                calm_title,
+                is_minor: !verdict.is_violated()
+                    && !is_unreached
+                    && edits::of(self.results, contract, function).is_none(),
+                finding: here.first.or_else(|| self.broken_test(contract, function)),
+                is_inconclusive: verdict.skip().is_some() && !self.results.is_calm(),
                 ..Lens::above(source, span, title, words::explanation(&verdict))
             })
         };
         functions.into_iter().filter_map(lens).collect()
     }
 
-    /// The lenses above annotations.
-    fn of_annotations(&self) -> Vec<Lens<'a>> {
-        let mut lenses = BTreeMap::new();
+    fn function_title(
+        &self,
+        contract: &ContractSurvey,
+        function: &FunctionSurvey,
+        verdict: &Verdict,
+        minor: usize,
+    ) -> String {
+        let edit = edits::of(self.results, contract, function).filter(|_| !verdict.is_violated());
+        if edit.is_some_and(|edit| edits::breaks_rule(self.results, edit)) {
+            return format!("✗ {}", edits::BREAKS_RULE);
+        }
+        let mut parts = words::of_code(verdict, minor);
+        if !self.results.is_calm() {
+            parts.extend(words::covered(function.branches).filter(|_| function.branches.covered > 0));
+        } else if let Some(edit) = edit {
+            if pending::is_pending(self.results, self.measured, contract) {
+                return Skip::PENDING.to_owned();
+            }
+            parts.extend(edit.open_changes().next().map(|_| "behaviour changed".to_owned()));
+        }
+        parts.join(" · ")
+    }
+
+    /// The lenses above assertions and annotations. One that several contracts have shows its best result.
+    fn of_checks(&self) -> Vec<Lens<'a>> {
+        let mut best: BTreeMap<Span, (&ContractSurvey, CheckVerdict, bool)> = BTreeMap::new();
         for contract in self.measured.survey.contracts.iter().filter(|contract| contract.executions > 0) {
-            let build = &contract.harness.build;
-            for mut annotation in contract
-                .annotations()
-                .into_iter()
-                .filter(|annotation| build.source(annotation.range.0).path == self.path)
-            {
-                let (source, span) = (build.source(annotation.range.0), annotation.range.1);
-                let found = Found::of(
-                    self.findings
-                        .iter()
-                        .filter(|finding| finding.path == self.path && span.contains(finding.span))
-                        .copied(),
-                );
-                let is_inconclusive = found.serious == 0 && annotation.verdict.skip().is_some();
-                annotation.verdict = annotation.verdict.unless_searching(contract.is_searching(annotation.range));
-                let (title, explanation) = words::of_annotation(&annotation, found.serious);
-                // The lens becomes stale once the annotated function or contract is edited.
-                let code = source
-                    .semantics
-                    .function_at(annotation.subject)
-                    .or_else(|| source.semantics.contract_at(annotation.subject));
-                let subject = code.map_or(span, |it| Span::new(span.start.min(it.span.start), it.span.end));
-                lenses.insert(
-                    span,
-                    Lens {
-                        subject,
-                        is_inconclusive,
-                        finding: found.first,
-                        calm_title: (found.serious > 0).then(|| title.clone()),
-                        ..Lens::above(source, span, title, explanation)
-                    },
-                );
+            let assertions = contract.assertions().into_iter().map(|check| (check, contract.assertions_hold));
+            for (mut check, is_proved) in assertions.chain(contract.annotations().into_iter().map(|it| (it, false))) {
+                if contract.harness.build.source(check.range.0).path != self.path {
+                    continue;
+                }
+                check.verdict = pending::of_check(self.results, contract, &check);
+                let rank = |it: &CheckVerdict| (it.verdict.is_violated(), it.verdict.is_held(), it.checks);
+                if best.get(&check.range.1).is_none_or(|(_, known, _)| rank(known) < rank(&check)) {
+                    best.insert(check.range.1, (contract, check, is_proved));
+                }
             }
         }
-        lenses.into_values().collect()
+        best.into_values()
+            .filter_map(|(contract, check, is_proved)| self.of_check(contract, check, is_proved))
+            .collect()
+    }
+
+    fn of_check(&self, contract: &'a ContractSurvey, mut check: CheckVerdict, is_proved: bool) -> Option<Lens<'a>> {
+        let (source, span) = (contract.harness.build.source(check.range.0), check.range.1);
+        let found = Found::of_check(self.path, span, &self.findings);
+        if found.serious > 0 {
+            check.verdict = Verdict::Violated(String::new());
+        }
+        let (title, explanation) = words::of_check(&check, is_proved)?;
+        // The lens becomes stale once the function or contract that it checks is edited.
+        let code = source.semantics.function_at(check.subject).or_else(|| source.semantics.contract_at(check.subject));
+        Some(Lens {
+            subject: code.map_or(span, |it| Span::new(span.start.min(it.span.start), it.span.end)),
+            is_inconclusive: check.verdict.skip().is_some() && !self.results.is_calm(),
+            finding: found.first,
+            ..Lens::above(source, span, title, explanation)
+        })
     }
 
     /// The lenses above tests. A test that several contracts inherit shows its worst result.
@@ -267,30 +265,10 @@ impl<'a> File<'a> {
             let ((source, span), (title, explanation)) = (test.location(), words::of_test(test));
             let finding = test.finding().filter(|id| self.findings.iter().any(|finding| finding.id == *id));
             let (is_stale, is_inconclusive) = (test.is_stale, test.verdict.is_queued());
-            let calm_title = test.verdict.failure().map(|_| calm::FAILING.to_owned());
-            Lens { finding, is_stale, is_inconclusive, calm_title, ..Lens::above(source, span, title, explanation) }
+
+            Lens { finding, is_stale, is_inconclusive, ..Lens::above(source, span, title, explanation) }
         };
         placed.map(lens).collect()
-    }
-}
-
-/// The findings of a contract or a function.
-struct Found<'a> {
-    /// The number of findings at warning level or above; `minor` counts the rest.
-    serious: usize,
-    minor: usize,
-    /// The id of the first serious finding, or else of the first minor finding.
-    first: Option<&'a str>,
-}
-
-impl<'a> Found<'a> {
-    fn of(findings: impl Iterator<Item = &'a Finding>) -> Self {
-        let (serious, minor): (Vec<_>, Vec<_>) = findings.partition(|finding| finding.is_serious());
-        Self {
-            serious: serious.len(),
-            minor: minor.len(),
-            first: serious.first().or(minor.first()).map(|it| it.id.as_str()),
-        }
     }
 }
 
@@ -314,8 +292,12 @@ pub(super) fn titles<'a>(
     paths: impl Iterator<Item = &'a Path>,
 ) -> BTreeMap<&'a Path, BTreeSet<(Span, String)>> {
     let of = |path| {
-        let lenses = results.clone().flat_map(move |results| of_file(results, path));
-        (path, lenses.map(|lens| (lens.span, if lens.is_stale { stale(&lens.title) } else { lens.title })).collect())
+        let titles = results.clone().flat_map(move |results| {
+            of_file(results, path).into_iter().map(move |lens| {
+                (lens.span, if lens.is_stale { stale_title(results, path, &lens.title) } else { lens.title })
+            })
+        });
+        (path, titles.collect())
     };
     paths.map(of).collect()
 }

@@ -12,6 +12,7 @@
 //! documents (`client/`, `documents`); projects (`project/`, `projects`); presentation (`diagnostics`, `publish`,
 //! `lenses`, `view`, `requests/`); state changes (`state`, `event_loop`); the protocol (`server`).
 
+mod annotation_errors;
 mod behaviour;
 mod chosen_run;
 mod client;
@@ -25,10 +26,12 @@ mod event;
 mod event_loop;
 mod exchange;
 mod explainer;
+mod facts;
 mod focus_tracker;
 mod hint_refresh;
 mod lens_refresh;
 mod lenses;
+mod memory;
 mod mutants;
 mod pages;
 mod panics;
@@ -42,6 +45,7 @@ mod server;
 mod spelling;
 mod state;
 mod test_items;
+mod test_offers;
 mod throttle;
 mod trust;
 mod uri;
@@ -154,6 +158,7 @@ async fn serve(server: Server, stdin: DuplexStream, deliveries: Deliveries, even
     .custom_method(focus_tracker::ACTIVE_EDITOR, Server::active_editor)
     .custom_method(client::coverage::METHOD, Server::coverage)
     .custom_method(client::test_item::METHOD, Server::tests)
+    .custom_method(requests::overview::METHOD, Server::overview)
     .custom_method(requests::run_test::METHOD, Server::run_test)
     .custom_method(requests::debug::METHOD, Server::debug_configuration)
     .custom_method(requests::finding::TRACE, Server::trace)

@@ -1,5 +1,5 @@
 //! [`Power`] detects whether the machine is on battery. It checks on demand and at most once a minute, so it costs
-//! nothing without `pauseOnBattery` or while idle.
+//! nothing once the search has ended.
 
 use std::time::{Duration, Instant};
 

@@ -58,6 +58,9 @@ const MEASURE_RATIO: u32 = 10;
 /// The minimum interval between readings of the tests, while the first worlds are planned.
 const EARLY_TESTS_INTERVAL: Duration = Duration::from_millis(500);
 
+/// The rest between two bursts of the search. Heuristic: a burst of a second then takes 3 % of a core.
+const TRICKLE_INTERVAL: Duration = Duration::from_secs(30);
+
 /// One project.
 #[derive(Debug)]
 pub(super) struct FuzzedProject {
@@ -82,6 +85,8 @@ pub(super) struct FuzzedProject {
     /// The generation of the build being fuzzed. Results from other generations are stale.
     generation: u64,
     quiet: bool,
+    /// When a resting search gets its next burst.
+    trickles_at: Option<Instant>,
     /// Whether, in manual mode, fuzzing was requested since the last save.
     asked: bool,
     /// Whether the next build starts without corpus and findings.
@@ -162,6 +167,7 @@ impl FuzzedProject {
             campaign: None,
             generation: 0,
             quiet: true,
+            trickles_at: None,
             asked: false,
             forgets: false,
             accepts: None,
@@ -457,6 +463,19 @@ impl FuzzedProject {
     /// Whether the project has fuzzing left to do, regardless of any pause.
     pub(super) fn is_active(&self) -> bool {
         self.campaign.is_some() && !self.quiet && self.budget != FuzzingTime::Spent && !self.waits_to_be_asked()
+    }
+
+    /// The time of the next burst of a resting search.
+    pub(super) fn trickles_at(&self) -> Option<Instant> {
+        self.trickles_at.filter(|_| self.quiet && self.halted == Some(false))
+    }
+
+    /// Starts the burst that is due, or skips it on battery.
+    pub(super) fn trickle(&mut self, is_on_battery: bool, now: Instant) {
+        self.trickles_at = is_on_battery.then(|| now + TRICKLE_INTERVAL);
+        if let Some(campaign) = self.campaign.as_ref().filter(|_| !is_on_battery) {
+            campaign.trickle();
+        }
     }
 
     /// Whether fuzzing waits for a request.

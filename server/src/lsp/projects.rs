@@ -10,6 +10,7 @@ use super::{
     documents::Documents,
     event::ServerEvent,
     exchange::EditorExchange,
+    memory::MemoryWatch,
     power::Power,
     project::{
         FuzzedProject, Throughput,
@@ -45,6 +46,7 @@ pub(super) struct Projects {
     /// Whether the user paused fuzzing.
     paused: bool,
     power: Power,
+    pub(super) memory: MemoryWatch,
     /// Whether the machine was on battery at the last check.
     on_battery: bool,
     focus: Focus,
@@ -66,6 +68,7 @@ impl Projects {
             settings: ClientSettings::default(),
             paused: false,
             power: Power::default(),
+            memory: MemoryWatch::default(),
             on_battery: false,
             focus: Focus::default(),
             unanswered: BTreeSet::new(),
@@ -316,11 +319,16 @@ impl Projects {
             let paused = self.paused || self.on_battery && project.pauses_on_battery();
             project.set_paused(paused);
             project.mutate(paused);
+            if project.trickles_at().is_some_and(|at| now >= at) {
+                project.trickle(self.power.is_battery(now), now);
+            }
             if project.measured_again_at().is_some_and(|at| now >= at) {
                 project.measure(now);
                 measured = true;
             }
         }
+        let is_at_rest = self.work().is_none() && !self.iter().any(FuzzedProject::is_active);
+        self.memory.poll(&self.pool, is_at_rest, now);
         measured
     }
 
@@ -328,7 +336,7 @@ impl Projects {
     pub(super) fn due(&self) -> Option<Instant> {
         let projects = self.iter().flat_map(|project| {
             let measured = project.measured_again_at().filter(|_| !self.is_project_paused(project));
-            [project.spent_at(), measured, project.ordered_at()]
+            [project.spent_at(), measured, project.ordered_at(), project.trickles_at()]
         });
         projects.chain([self.power.due()]).flatten().min()
     }
@@ -373,8 +381,8 @@ impl Projects {
         }
     }
 
-    /// The status, with this number of findings; `None` while there is no project.
-    pub(super) fn status(&self, findings: usize) -> Option<StatusParams> {
+    /// The status, with these numbers of findings; `None` while there is no project.
+    pub(super) fn status(&self, [findings, listed_findings]: [usize; 2]) -> Option<StatusParams> {
         let state = self.state();
         let throughputs: Vec<Throughput> = self.iter().filter_map(FuzzedProject::throughput).collect();
         let rate = throughputs.iter().map(|throughput| throughput.per_second).sum();
@@ -390,6 +398,7 @@ impl Projects {
             not_fuzzed: throughputs.iter().map(|throughput| throughput.not_fuzzed).sum(),
             executions_per_second: if state == ServerState::Fuzzing { rate } else { 0 },
             findings,
+            listed_findings,
             has_accepted_behaviour: self.iter().any(FuzzedProject::has_accepted_behaviour),
             tests: Some(self.iter().map(|project| project.results().test_counts()).sum())
                 .filter(|it| *it != TestCounts::default()),

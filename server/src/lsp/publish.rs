@@ -60,9 +60,9 @@ impl Publisher {
         }
     }
 
-    /// The number of findings that the client shows.
-    pub(super) fn findings(&self) -> usize {
-        self.published.count(diagnostics::is_finding)
+    /// The number of findings that the client shows, and of those that it lists as problems.
+    pub(super) fn findings(&self) -> [usize; 2] {
+        [diagnostics::is_finding, diagnostics::is_listed].map(|is_counted| self.published.count(is_counted))
     }
 }
 

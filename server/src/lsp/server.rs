@@ -24,7 +24,9 @@ use super::{
         finding::{self, FindingParams, Trace},
         hover::hover,
         inlay_hint::inlay_hints,
-        mutant_actions, pull_diagnostics,
+        mutant_actions,
+        overview::{Overview, overview},
+        pull_diagnostics,
         record::TestRun,
         regression_test,
         run_test::{RunTestParams, TestOutput, run_test},
@@ -133,6 +135,11 @@ impl Server {
         self.read(move |view| coverage(view, &params)).await
     }
 
+    /// `bellwether/overview`.
+    pub(super) async fn overview(&self, _: Value) -> Result<Overview> {
+        self.read(overview).await
+    }
+
     /// `bellwether/tests`.
     pub(super) async fn tests(&self, _: Value) -> Result<TestItems> {
         self.read(|view| test_items::of_projects(&view.projects, &view.documents)).await
@@ -166,11 +173,12 @@ impl Server {
         });
         tokio::spawn(async move {
             let Ok(checked) = result.await else { return };
-            if let Ok(Some(view)) = tokio::time::timeout(APPLY_LIMIT, views.when(|view| checked.is_applied(view))).await
-            {
-                for message in checked.messages(&view) {
-                    outbox.send(message);
-                }
+            let applied = tokio::time::timeout(APPLY_LIMIT, views.clone().when(|view| checked.is_applied(view)));
+            let Ok(Some(view)) = applied.await else { return };
+            checked.messages(&view).into_iter().for_each(|message| outbox.send(message));
+            if let Some(test) = checked.record.filter(|_| view.capabilities.questions && view.capabilities.apply_edit) {
+                tokio::spawn(super::test_offers::run(test.clone(), views.clone(), outbox.clone()));
+                tokio::spawn(super::test_offers::finish(test, views, outbox));
             }
         });
     }
@@ -396,7 +404,7 @@ mod tests {
         let at = json!({ "textDocument": { "uri": "file:///p/A.sol" }, "position": { "line": 0, "character": 0 } });
         assert_eq!(server.hover(serde_json::from_value(at).unwrap()).await, Ok(None));
         let event = received.try_recv().unwrap();
-        assert!(matches!(&event, ServerEvent::Looked(path) if path.ends_with("A.sol")), "{event:?}");
+        std::assert_matches!(&event, ServerEvent::Looked(path) if path.ends_with("A.sol"));
         let command = json!({ "command": "bellwether.showRegressionTest", "arguments": [] });
         let error = server.execute_command(serde_json::from_value(command).unwrap()).await.unwrap_err();
         assert_eq!(error.message, "the arguments must be a file and a position");
@@ -433,6 +441,6 @@ mod tests {
         }
         assert_eq!(server.read(|view| view.messages_handled).await, Ok(0), "the next one is answered");
         let sent: Vec<Outgoing> = std::iter::from_fn(|| deliveries.next_waiting()).collect();
-        assert!(matches!(&sent[..], [Outgoing::Show(_, words)] if words.contains("continues")), "{sent:?}");
+        std::assert_matches!(&sent[..], [Outgoing::Show(_, words)] if words.contains("continues"));
     }
 }

@@ -16,6 +16,7 @@ use super::{
     documents::Documents,
     event::{ClientMessage, ServerEvent},
     explainer::Explainer,
+    facts::FactFinder,
     focus_tracker::FocusTracker,
     hint_refresh::HintRefresh,
     lens_refresh::LensRefresh,
@@ -69,6 +70,7 @@ pub(super) struct GlobalState {
     coverage: CoverageUpdates,
     tests: TestUpdates,
     explainer: Explainer,
+    facts: FactFinder,
     chosen_run: Option<Arc<ChosenRun>>,
     /// The time at which typing will count as paused, while the user is typing.
     pause: Option<Instant>,
@@ -100,6 +102,7 @@ impl GlobalState {
             coverage: CoverageUpdates::default(),
             tests: TestUpdates::default(),
             explainer: Explainer::default(),
+            facts: FactFinder::default(),
             chosen_run: None,
             pause: None,
             generating: Vec::new(),
@@ -115,6 +118,8 @@ impl GlobalState {
             hovers_on_line: self.projects.settings().hovers_on_line,
             finding_commands: self.projects.settings().finding_commands,
             debug_command: self.projects.settings().debug_command,
+            command_links: self.projects.settings().command_links,
+            facts: self.facts.store.clone(),
             chosen_run: self.chosen_run.clone(),
             is_working: self.projects.work().is_some(),
             documents: self.documents.clone(),
@@ -138,6 +143,11 @@ impl GlobalState {
             ServerEvent::Explained { has_panicked } => {
                 self.explainer.finish(has_panicked);
                 self.publisher.touch_all();
+            }
+            ServerEvent::FactsFound => {
+                self.facts.finish();
+                self.publisher.touch_all();
+                self.hints.invalidate();
             }
             ServerEvent::Pulled(settings) => self.pulled(&settings),
             ServerEvent::ProgressAllowed { number, allowed } => self.progress.answered(number, allowed, &self.outbox),
@@ -168,10 +178,15 @@ impl GlobalState {
             Arc::make_mut(&mut self.documents).keep_unsaved();
         }
         let measured = self.projects.settle(now);
+        if let Some(words) = self.projects.memory.take_warning() {
+            self.show(MessageType::WARNING, format!("Bellwether: {words}"));
+        }
         let ignored = self.projects.apply_typed_ignores(&self.documents);
-        let in_diagnostics = self.projects.settings().diagnostics_in_hover;
-        let has_other_marks =
-            self.explainer.poll(self.projects.results(), &self.documents, in_diagnostics, &self.events);
+
+        if self.capabilities.inlay_hint_refresh {
+            self.facts.poll(self.projects.results(), self.documents.paths().cloned().collect(), &self.events);
+        }
+        let has_other_marks = self.explainer.poll(self.projects.results(), &self.documents, &self.events);
         if ignored
             || has_other_marks
             || (measured && self.projects.iter().any(|project| project.shown_targets().is_some()))
@@ -184,6 +199,7 @@ impl GlobalState {
     /// Sends the client its pending updates.
     pub(super) fn notify_client(&mut self, now: Instant) {
         let context = DiagnosticsContext {
+            facts: &self.facts.store,
             documents: &self.documents,
             capabilities: &self.capabilities,
             is_beside_hover: self.projects.settings().diagnostics_in_hover,

@@ -10,8 +10,8 @@
 //! - **A view keeps nothing running.** It holds plain data, without threads or campaigns.
 
 use super::{
-    chosen_run::ChosenRun, client::capabilities::Capabilities, documents::Documents, project::results::Results,
-    spelling, uri::path_of,
+    chosen_run::ChosenRun, client::capabilities::Capabilities, documents::Documents, facts::FactStore,
+    project::results::Results, spelling, uri::path_of,
 };
 use std::{path::PathBuf, sync::Arc};
 use tokio::sync::watch;
@@ -30,6 +30,10 @@ pub(super) struct View {
     pub(super) finding_commands: bool,
     /// Whether the client has a command that starts the debugger.
     pub(super) debug_command: bool,
+    /// Whether the client runs the commands that a hover links to.
+    pub(super) command_links: bool,
+    /// The facts of functions. Requests add to it.
+    pub(super) facts: Arc<FactStore>,
     /// The run through a line that the user has asked for.
     pub(super) chosen_run: Option<Arc<ChosenRun>>,
     /// Whether a hover anywhere on a finding's line shows it.

@@ -172,8 +172,8 @@ pub(super) fn watchers() -> Registration {
     let watchers = vec![
         watcher("**/*.sol".to_owned(), None),
         watcher(format!("**/{{{},hardhat.config.*,*.toml,.env}}", CONFIGURATION.join(",")), None),
-        watcher("**/*{echidna,Echidna,medusa,Medusa}*.{yaml,yml,json}".to_owned(), None),
-        watcher("**/*{echidna,Echidna}*/*.{yaml,yml}".to_owned(), None),
+        watcher("**/*.{yaml,yml}".to_owned(), None),
+        watcher("**/*{medusa,Medusa}*.json".to_owned(), None),
         watcher(format!("**/{}/*.json", recording::FOLDER), None),
         watcher(format!("**/{}", recording::FOLDER), None),
         // A deleted folder produces one event, and none for its files.

@@ -3,8 +3,9 @@
 // logs neither keys nor the signatures of transactions.
 "use strict";
 
-const { AsyncLocalStorage, AsyncResource } = require("node:async_hooks");
+const { AsyncLocalStorage } = require("node:async_hooks");
 const { randomUUID } = require("node:crypto");
+const { tracingChannel } = require("node:diagnostics_channel");
 const EventEmitter = require("node:events");
 const { appendFileSync } = require("node:fs");
 const path = require("node:path");
@@ -35,7 +36,7 @@ const MAX_ADDRESSES = 64;
 
 /** What this process may still log. */
 const budget = { events: 200_000, bytes: 512 << 20 };
-/** @type {AsyncLocalStorage<Test>} The running test or hook of `node:test`. */
+/** @type {AsyncLocalStorage<Test>} The running test or suite of `node:test`. */
 const nodeTest = new AsyncLocalStorage();
 /** @type {AsyncLocalStorage<{ chain: Chain, isOpen: boolean }>} The request on whose behalf code runs. */
 const outerRequest = new AsyncLocalStorage();
@@ -309,21 +310,13 @@ function watch(emitter) {
   }
 }
 
-/** `node:test` runs the body of a test in the scope of an `AsyncResource` that has the test's name. */
+/** `node:test` traces the body of each test and suite. A hook runs in the context of its suite. */
 function watchNodeTests() {
-  /** @typedef {(this: unknown, ...values: unknown[]) => unknown} Body */
-  const resources = /** @type {{ runInAsyncScope: (this: object, body: Body, ...rest: unknown[]) => unknown }} */ (AsyncResource.prototype);
-  const run = resources.runInAsyncScope;
-  resources.runInAsyncScope = function (body, ...rest) {
-    const fixture = this.constructor.name === "TestHook";
-    if (!(fixture || this.constructor.name === "Test") || !("name" in this)) return run.call(this, body, ...rest);
-    const test = { name: fixture ? "" : String(this.name), fixture };
-    /** @type {Body} */
-    const titled = function (...values) {
-      return nodeTest.run(test, () => body.apply(this, values));
-    };
-    return run.call(this, titled, ...rest);
-  };
+  tracingChannel("node.test").start.bindStore(nodeTest, (context) => {
+    const { name, type } = /** @type {{ name: string, type: string }} */ (context);
+    const fixture = type !== "test";
+    return { name: fixture ? "" : name, fixture };
+  });
 }
 
 if (FOLDER) {

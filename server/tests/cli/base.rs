@@ -240,10 +240,7 @@ fn a_diff_reports_conditions_that_never_flipped() {
     repository.edit("src/Relay.sol", "require(sha256(abi.encode(code)) != bytes32(uint(7)));", "");
     let summaries = repository.summaries("");
     assert!(summaries[0].starts_with("behaviour changed: `pay` now leaves"), "{summaries:?}");
-    assert!(
-        summaries[1].ends_with("the condition on line 5 of the baseline always had the same outcome"),
-        "{summaries:?}"
-    );
+    assert!(summaries[1].ends_with("the condition on line 5 of the base always had the same outcome"), "{summaries:?}");
 }
 
 #[test]

@@ -220,7 +220,7 @@ fn information_and_mocks_take_a_line_each() {
         (output.status.code().unwrap(), String::from_utf8(output.stdout).unwrap())
     };
     let (code, text) = fuzz("--strict");
-    assert!(code == 0 && text.lines().count() <= 5 && !text.contains("items[index]"), "{text}");
+    assert!(code == 0 && text.lines().count() <= 6 && !text.contains("items[index]"), "{text}");
     assert_says((code, text), 0, &["mocks and examples: MockSink", "information: "]);
     assert_says(fuzz("-v"), 0, &["items[index]", "MockSink.sol:MockSink"]);
 }
@@ -263,4 +263,20 @@ fn a_time_limit_that_ends_the_run_is_reported() {
     let repository = Repository::of(&[("foundry.toml", "[fuzz]\nruns = 4000000000"), ("src/Gauge.sol", GAUGE)]);
     repository.write("test/Slow.t.sol", test);
     assert_says(check(&repository, "--seconds=1"), 0, &["the limit of 1 s ended the check"]);
+}
+
+#[test]
+fn the_facts_of_edited_and_new_functions_are_printed() {
+    let repository = gauge();
+    let edited = GAUGE
+        .replace("level = by;", "level = by / 2;")
+        .replace("function old", "function reset() external { level = 9; }\nfunction old");
+    repository.write("src/Gauge.sol", &edited);
+    assert_says(
+        check(&repository, ""),
+        0,
+        &["facts: src/Gauge.sol:", "Gauge.reset", "level = 9", "Gauge.raise", "(was: level = "],
+    );
+    let functions = report(&repository, "")["functions"].clone();
+    assert_eq!(Vec::from_iter(functions.as_array().unwrap().iter().map(|it| &it["function"])), ["reset", "raise"]);
 }

@@ -58,7 +58,7 @@ fn a_failed_diff_exits_with_2_and_a_remedy() {
     fails(&[], "the project does not compile: src/Gate.sol");
     repository.commit();
     repository.write("p/src/Gate.sol", SOURCE);
-    fails(&[], "src/Gate.sol does not compile in the baseline");
+    fails(&[], "src/Gate.sol does not compile in the base");
     std::fs::remove_dir_all(repository.path(".git")).unwrap();
     fails(&[], "commit the project");
 }

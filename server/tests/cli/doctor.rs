@@ -71,27 +71,27 @@ fn a_healthy_machine_passes_every_check() {
     let machine = Machine::new(&[("foundry.toml", "[profile.default]\n"), ("src/A.sol", SOURCE)]);
     machine.program("bin/solc", "Version: 0.8.30+commit.73712a01.Linux.g++");
     for (name, says) in [
-        ("node", "v20.11.0"),
+        ("node", "v26.1.0"),
         ("npm", "10.2.4"),
         ("nvim", "NVIM v0.11.2"),
         ("code", "1.97.0"),
-        ("bellwether", "bellwether 0.1.1"),
+        ("bellwether", "bellwether 0.2.0"),
     ] {
         machine.program(&format!("bin/{name}"), says);
     }
-    machine.write("home/.vscode/extensions/bellwether.bellwether-0.1.1-linux-x64/package.json", "{}");
+    machine.write("home/.vscode/extensions/bellwether.bellwether-0.2.0-linux-x64/package.json", "{}");
     let output = machine.doctor(&[]);
     expect![[r#"
-        ✓ bellwether: version 0.1.1
+        ✓ bellwether: version 0.2.0
         ✓ project: $ROOT/project (Foundry), 1 file
         ✓ trust: not needed: the project supplies no executables
         ✓ solc: 0.8.30 for src/A.sol: on PATH
-        ✓ node: v20.11.0
+        ✓ node: v26.1.0
         ✓ npm: 10.2.4
         ✓ cache: $ROOT/home/.cache/bellwether, 0 KiB
-        ✓ on PATH: bellwether 0.1.1
+        ✓ on PATH: bellwether 0.2.0
         ✓ VS Code: 1.97.0
-        ✓ VS Code: extension bellwether.bellwether-0.1.1-linux-x64
+        ✓ VS Code: extension bellwether.bellwether-0.2.0-linux-x64
         ✓ Neovim: NVIM v0.11.2
 
         All is well.
@@ -143,7 +143,7 @@ fn each_problem_is_reported_with_a_remedy() {
     machine.program("bin/nvim", "NVIM v0.9.5");
     let output = machine.doctor(&[]);
     expect![[r#"
-        ✓ bellwether: version 0.1.1
+        ✓ bellwether: version 0.2.0
         ✓ project: $ROOT/project (Foundry), 3 files
         ✗ settings: $ROOT/project/bellwether.toml:2: unknown setting `worker`; did you mean `workers`?
           → correct it; until then the default is used
@@ -158,9 +158,9 @@ fn each_problem_is_reported_with_a_remedy() {
         ✗ solc: for src/B.sol: no release from 0.4.11 on meets =0.8.28 and =0.8.29
           → widen one of the pragmas, or `solc` in the settings
         ! node: is not on PATH
-          → install Node 20 or newer, with npm: they fetch and run solc where no native executable is available
+          → install Node 26 or newer, with npm: they fetch and run solc where no native executable is available
         ! npm: is not on PATH
-          → install Node 20 or newer, with npm: they fetch and run solc where no native executable is available
+          → install Node 26 or newer, with npm: they fetch and run solc where no native executable is available
         ✓ cache: $ROOT/home/.cache/bellwether, 0 KiB
         ! on PATH: there is no `bellwether`, which editors start
           → put this executable on PATH, or name it in the editor's settings (VS Code: `bellwether.server.path`)

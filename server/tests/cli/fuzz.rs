@@ -61,13 +61,14 @@ fn the_text_report_has_findings_calls_and_contracts() {
                = 5 != 5: n is 5
                = n became 5 at Counter.sol:5, in add(5)
               1. owner: new Counter() → ok
-              2. owner: add(5) → ok
+              2. alice: add(5) → ok
                    n: 0 → 5
-              3. owner: check() → panic 0x01: assertion failed
+              3. bob: check() → panic 0x01: assertion failed
               These calls make the assertion fail.
               found after …; id 29a30643673cf355
 
             ✗ ./Counter.sol:Counter · 100 % of branches · 20,000 transactions · 1 finding
+              assertions: 0 of 1 held
 
             1 finding · 20,000 transactions in … · 1 worker · seed 1
         "#]],
@@ -138,10 +139,10 @@ fn a_saved_finding_is_replayed_until_it_is_fixed() {
             `n` became 5 at Counter.sol:5, in `add(5)`
 
             1. owner: new Counter() → ok  (Counter.sol:3)
-            2. owner: add(5) → ok  (Counter.sol:5)
+            2. alice: add(5) → ok  (Counter.sol:5)
                reads n is 0
                n: 0 → 5  (Counter.sol:5)
-            3. owner: check() → panic 0x01: assertion failed  (Counter.sol:6)
+            3. bob: check() → panic 0x01: assertion failed  (Counter.sol:6)
                reads n is 5
                decided at Counter.sol:6: `n != 5` was false (`5 != 5`)
 
@@ -179,6 +180,8 @@ fn a_saved_finding_becomes_a_regression_test() {
         import {Counter} from "../Counter.sol";
 
         contract CounterRegressionTest {
+            Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+            address constant alice = 0x00000000000000000000000000000000000A11cE;
             Counter counter;
 
             function setUp() public {
@@ -187,15 +190,16 @@ fn a_saved_finding_becomes_a_regression_test() {
 
             /// Bellwether finding 29a30643673cf355: assertion can fail, Counter.sol:6.
             function test_check_doesNotPanic() public {
+                vm.prank(alice);
                 counter.add(5);
 
-                try counter.check() {}
-                catch Panic(uint256 code) {
-                    require(code != 0x01, "assertion can fail");
-                } catch {
-                    // Reverting is a valid fix.
-                }
+                counter.check();
             }
+        }
+
+        interface Vm {
+            function prank(address sender) external;
+            function prank(address sender, address origin) external;
         }
     "#]]
     .assert_eq(&test);
@@ -292,7 +296,7 @@ fn contracts_without_a_turn_are_reported_as_not_fuzzed() {
     let output = bellwether(folder.path(), &["fuzz", ".", "--workers", "1", "--seed", "1", "--executions", "1"]);
     assert_eq!(
         text(&output),
-        "○ ./One.sol:One · no findings · no branches · 1 transaction\n\
+        "○ ./One.sol:One · no findings · no branches · 1 transaction\n  no check ran on `f`: add a test, or try `bellwether suggest`\n\
          – ./Two.sol:Two · not fuzzed: the run ended before its turn; allow more `--executions` or `--seconds`\n\n\
          1 of 2 contracts was not fuzzed\n0 findings · not checked: 1 contract · 1 transaction · 1 worker · seed 1"
     );
@@ -412,11 +416,12 @@ fn target_lines_select_their_contracts() {
         &folder,
         &bellwether(folder.path(), &with(&fuzz)),
         &expect![[r#"
-        ○ ./Gate.sol:Gate · no findings · 62 % of branches · 20,000 transactions
-          targets: 1 reached, 0 unreachable, 1 open
+            ○ ./Gate.sol:Gate · no findings · 62 % of branches · 20,000 transactions
+              no check ran on `open`: add a test, or try `bellwether suggest`
+              targets: 1 reached, 0 unreachable, 1 open
 
-        0 findings · 20,000 transactions in … · 1 worker · seed 1
-    "#]],
+            0 findings · 20,000 transactions in … · 1 worker · seed 1
+        "#]],
     );
 }
 
@@ -532,7 +537,7 @@ fn mocks_get_less_time_unless_included() {
     assert!(!text(&run(&included)).contains("less of the time"));
     assert_eq!(
         text(&run(&["--exclude", "mocks", "--exclude", "contracts/*Mock.sol"])),
-        "○ ./contracts/Set.sol:Set · no findings · no branches · 20,000 transactions\n\n0 findings · 20,000 transactions · 1 worker · seed 1"
+        "○ ./contracts/Set.sol:Set · no findings · no branches · 20,000 transactions\n  no check ran on `set`: add a test, or try `bellwether suggest`\n\n0 findings · 20,000 transactions · 1 worker · seed 1"
     );
     // Mocks count as production contracts if the project has nothing else.
     let mocks = text(&bellwether(&folder.path().join("contracts/mocks"), &with(&["fuzz", "."])));

@@ -1,9 +1,7 @@
 //! Suppressions by comment and by `bellwether.toml`, and levels by location. A suppressed finding is listed separately
 //! and does not fail the run. An unused suppression is reported.
 
-use crate::support::assert_fuzzed;
-use crate::support::given;
-use crate::support::redact::redact;
+use crate::support::{assert_fuzzed, given, redact::redact};
 use expect_test::{Expect, expect};
 use serde_json::{Value, json};
 use std::process::Output;
@@ -91,6 +89,7 @@ fn the_text_report_lists_suppressions_with_reasons() {
         ignored[assertion]: ./Counter.sol:5: five is meant
 
         ○ ./Counter.sol:Counter · no findings · 100 % of branches · 2,000 transactions
+          assertions: 0 of 1 held
 
         0 findings · 1 ignored · 2,000 transactions in … · 1 worker · seed 1
     "#]];

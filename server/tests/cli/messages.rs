@@ -47,7 +47,7 @@ fn a_function_that_never_succeeds_is_reported_whatever_its_name() {
     };
     // The report needs 100 reverted calls of each function. They revert in every state, so any search will do.
     let project = project(&["initialize", "initiateExit", "requestExit"].map(contract).concat());
-    let report = fuzz(&project, &[]);
+    let report = run(&project, "fuzz --workers 1 --seed 1 --executions 12000");
     assert_eq!((report.matches("never succeeded").count(), report.contains(['✓', '○'])), (3, false), "{report}");
 }
 
@@ -91,12 +91,7 @@ fn a_generated_test_sets_struct_fields_by_name_and_breaks_with_a_rename() {
             function test_sell_doesNotPanic() public view {
                 A.Ticket memory ticket;
                 ticket.row = 7;
-                try a.sell(ticket) {}
-                catch Panic(uint256 code) {
-                    require(code != 0x01, "assertion can fail");
-                } catch {
-                    // Reverting is a valid fix.
-                }
+                a.sell(ticket);
             }
         }
     "#]]
@@ -167,6 +162,27 @@ fn code_that_the_set_up_of_passing_tests_runs_is_no_likely_cause() {
 }
 
 #[test]
+fn a_test_library_among_the_sources_is_no_likely_cause() {
+    let project =
+        project("contract A { uint public total; function add(uint8 amount) external { total += amount / 2; } }");
+    project.write(
+        "src/test/Asserts.sol",
+        &format!("{PRAGMA}contract Asserts {{ function fail() internal pure {{ revert(); }} }}"),
+    );
+    project.write(
+        "test/A.t.sol",
+        &format!(
+            "{PRAGMA}import '../src/A.sol'; import '../src/test/Asserts.sol';
+            contract ATest is Asserts {{ A a; function setUp() public {{ a = new A(); }}
+            function test_zero() public {{ a.add(0); if (a.total() != 0) fail(); }}
+            function test_two() public {{ a.add(2); if (a.total() != 2) fail(); }} }}"
+        ),
+    );
+    let report = fuzz(&project, &[]);
+    assert!(report.contains("likely cause of 1 failing test: `A.add`"), "{report}");
+}
+
+#[test]
 fn an_attack_that_runs_out_of_budget_is_inconclusive() {
     let burner = |at| {
         format!(
@@ -218,6 +234,9 @@ fn the_users_test_file_is_edited_only_on_request() {
     assert!(said.contains("AInATest.bellwether.t.sol") && said.contains("--in-place") && own() == before, "{said}");
     fs::remove_file(project.path("test/AInATest.bellwether.t.sol")).unwrap();
     let said = run(&project, "test found --in-place");
-    assert!(own().contains("function test_fire_doesNotPanic() public {") && own().contains("try a.fire(77)"), "{said}");
+    assert!(
+        own().contains("function test_fire_doesNotPanic() public {") && own().contains("    a.fire(77);"),
+        "{said}"
+    );
     assert_eq!(fs::read_dir(project.path("test")).unwrap().count(), 1);
 }

@@ -40,7 +40,7 @@ fn unit_tests_go_before_fuzz_tests_and_the_corpus_and_fuzz_tests_get_their_runs(
         contract CTest is Base { function test_one() public { meter.raise(1); require(meter.level() == 1); } }",
     );
     assert_eq!(statuses(&project, 2), ["not-run", "passed", "failed"]);
-    assert_eq!(statuses(&project, 1_200), ["passed", "passed", "failed"]);
+    assert_eq!(statuses(&project, 30_000), ["passed", "passed", "failed"]);
     assert_eq!(statuses(&project, 2), ["not-run", "passed", "failed"], "with a stored corpus");
 }
 
@@ -84,7 +84,7 @@ fn the_sequences_that_reach_the_parts_of_an_edit_are_spliced() {
     let project = Project::files(&[("src/Meter.sol", &source)]);
     let edits = [("/*1*/", "seen = 1;"), ("/*2*/", "if (seen == 1) seen = 2;"), ("/*3*/", "assert(seen != 2);")];
     let found = findings_after(&project, &edits, &[]);
-    assert!(matches!(found[..], [(_, ..9_000)]), "{found:?}");
+    std::assert_matches!(found[..], [(_, ..9_000)]);
 }
 
 #[test]

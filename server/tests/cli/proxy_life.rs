@@ -202,8 +202,9 @@ fn a_renamed_placeholder_with_a_getter_is_information() {
 fn the_slots_of_a_projects_own_proxy_have_the_names_of_its_implementation() {
     let proxy = ROUTER.split("contract Router is").next().unwrap();
     let router = "contract Router { uint8 count; mapping(address => uint) held;
-        function add() external { count += 1; held[msg.sender] += 1; }
-        function take() external { unchecked { count -= 1; } }
+        address immutable self = address(this);
+        function add() external { require(address(this) != self); count += 1; held[msg.sender] += 1; }
+        function take() external { require(address(this) != self); unchecked { count -= 1; } }
         function audit() external view { assert(count != 2 || held[msg.sender] == 0); } }";
     let repository = project(&format!("{proxy}{router}"));
     let arguments = "fuzz --contract RouterProxy --workers 1 --seed 1 --executions 4000".split(' ');

@@ -110,6 +110,26 @@ fn a_finding_cannot_name_an_outside_project() {
 }
 
 #[test]
+fn a_test_is_finished_after_the_fix_unless_it_was_edited() {
+    let saved = Saved::new();
+    let (source, test) = (saved.path("p/Counter.sol"), saved.path("p/test/Counter.bellwether.t.sol"));
+    assert_eq!(saved.run("", "test", &[]).0, Some(0));
+    let fixed = std::fs::read_to_string(&source).unwrap().replace("by < 9", "by < 5, \"too much\"");
+    std::fs::write(source, fixed).unwrap();
+
+    let written = std::fs::read_to_string(&test).unwrap();
+    let edited = written.replace("add(5)", "add(6)");
+    std::fs::write(&test, &edited).unwrap();
+    let (code, says) = saved.run("", "test", &[]);
+    assert_eq!((code, std::fs::read_to_string(&test).unwrap()), (Some(0), edited), "{says}");
+
+    std::fs::write(&test, written).unwrap();
+    let (code, says) = saved.run("", "test", &[]);
+    let finished = std::fs::read_to_string(test).unwrap();
+    assert!(code == Some(0) && finished.contains("too much") && !finished.contains("check()"), "{says}{finished}");
+}
+
+#[test]
 fn an_unreadable_test_file_is_not_overwritten() {
     let saved = Saved::new();
     let bytes = b"// caf\xe9: somebody wrote this\ncontract A {}\n";
@@ -168,7 +188,7 @@ fn each_finding_of_a_folder_gets_a_test() {
     assert_eq!(code, Some(2), "{says}");
     expect![[r#"
         test_check_doesNotPanic written to FOLDER/tests/Second.bellwether.t.sol
-        found/bc6d4dce97883195.json: the finding no longer fails, so no test is written
+        the finding no longer fails, and test_check_doesNotPanic passes as it is
         error: found/zeta.json is not JSON: EOF while parsing an object at line 1 column 1
     "#]]
     .assert_eq(&says);

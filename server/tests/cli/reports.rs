@@ -107,9 +107,9 @@ fn junit_has_a_suite_for_each_contract_and_skips_what_was_not_fuzzed() {
         src/Counter.sol:10:9
         5 != 5: n is 5
           1. owner: new Counter() → ok
-          2. owner: add(5) → ok
+          2. alice: add(5) → ok
                n: 0 → 5
-          3. owner: check() → panic 0x01: assertion failed
+          3. bob: check() → panic 0x01: assertion failed
         These calls make the assertion fail.
         </failure>
                 </testcase>
@@ -393,6 +393,6 @@ fn the_html_report_works_in_a_browser() {
         .env("BELLWETHER_TEST_CACHE", forge::cache())
         .env("BELLWETHER_TEST_OUTPUT", &pictures)
         .status()
-        .unwrap_or_else(|error| panic!("node cannot be started ({error}): install Node 20 or newer"));
+        .unwrap_or_else(|error| panic!("node cannot be started ({error}): install Node 26 or newer"));
     assert!(status.success(), "pictures are in {}", pictures.display());
 }

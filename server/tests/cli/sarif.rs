@@ -1,7 +1,9 @@
 //! SARIF reports of real runs, also checked by Microsoft's validator.
 
-use crate::reports::{given_project, written};
-use crate::support::{links, npm, search_path::on_path};
+use crate::{
+    reports::{given_project, written},
+    support::{links, npm, search_path::on_path},
+};
 use expect_test::expect;
 use serde_json::Value;
 use std::process::Command;
@@ -21,7 +23,7 @@ fn sarif_has_the_calls_as_a_code_flow_and_what_was_not_fuzzed_as_notifications()
           "level": "error",
           "message": {
             "text": "assertion can fail: add(5), check(). 5 != 5: n is 5. These calls make the assertion fail.",
-            "markdown": "assertion can fail\n\n`5 != 5`: `n` is 5.\n\n1. **owner** deploys `new Counter()` → ok\n2. **owner** calls `add(5)` → ok\n   - `n`: 0 → 5\n3. **owner** calls `check()` → panic 0x01: assertion failed\n\nThese calls make the assertion fail."
+            "markdown": "assertion can fail\n\n`5 != 5`: `n` is 5.\n\n1. **owner** deploys `new Counter()` → ok\n2. **alice** calls `add(5)` → ok\n   - `n`: 0 → 5\n3. **bob** calls `check()` → panic 0x01: assertion failed\n\nThese calls make the assertion fail."
           },
           "locations": [
             {
@@ -96,7 +98,7 @@ fn sarif_has_the_calls_as_a_code_flow_and_what_was_not_fuzzed_as_notifications()
                           }
                         },
                         "message": {
-                          "text": "2. owner: add(5) → ok"
+                          "text": "2. alice: add(5) → ok"
                         }
                       },
                       "executionOrder": 2,
@@ -122,7 +124,7 @@ fn sarif_has_the_calls_as_a_code_flow_and_what_was_not_fuzzed_as_notifications()
                           }
                         },
                         "message": {
-                          "text": "3. owner: check() → panic 0x01: assertion failed"
+                          "text": "3. bob: check() → panic 0x01: assertion failed"
                         }
                       },
                       "executionOrder": 3,

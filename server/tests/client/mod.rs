@@ -472,6 +472,8 @@ impl Client {
         }
         assert!(self.unread.is_empty(), "unread: {:#?}", self.unread);
         assert!(self.edits.is_empty(), "edits that nobody asked for: {:#?}", self.edits);
+        // This offer follows a written test whenever its check ends.
+        self.questions.retain(|question| !question.ends_with("fails until the bug is fixed."));
         assert!(self.questions.is_empty(), "asked, and nobody looked: {:#?}", self.questions);
         assert!(self.shown.is_empty(), "opened, and nobody looked: {:#?}", self.shown);
         assert!(self.complaints.is_empty(), "the server complained: {:#?}", self.complaints);

@@ -1,7 +1,11 @@
 //! Annotations in the editor: errors, lenses, completion and quick fixes.
 
 use crate::{
-    client::{Client, project::Project, uri},
+    client::{
+        Client,
+        project::{Project, position},
+        uri,
+    },
     lenses::lenses,
 };
 use serde_json::{Value, json};
@@ -34,12 +38,12 @@ fn annotations_get_squiggles_lenses_and_completion() {
     );
     assert_eq!(
         shown[1]["range"],
-        json!({ "start": { "line": 2, "character": 4 }, "end": { "line": 2, "character": 24 } })
+        json!({ "start": { "line": 2, "character": 15 }, "end": { "line": 2, "character": 19 } })
     );
 
     client.status_with(|status| status["state"] == "quiet", "the end of fuzzing");
     let titles = format!("{:?}", lenses(&mut client, &path));
-    for title in ["✗ broken", "invalid", "✓ held in ", " on changed state", "✗ 1 finding · fuzzed 100 % of branches"]
+    for title in ["2: ✗ failing", "3: does not compile", "6: ✓ held ", "✗ 1 finding · fuzzed 100 % of branches"]
     {
         assert!(titles.contains(title), "{title} in {titles}");
     }
@@ -47,7 +51,7 @@ fn annotations_get_squiggles_lenses_and_completion() {
     let at = json!({ "textDocument": { "uri": uri(&path) }, "position": { "line": 5, "character": 12 } });
     let items = client.request("textDocument/completion", at);
     assert_eq!(
-        (&items[1]["label"], &items[1]["textEdit"]["range"]["start"]["character"]),
+        (&items[0]["label"], &items[0]["textEdit"]["range"]["start"]["character"]),
         (&json!("if_succeeds"), &json!(9))
     );
     let at = json!({ "textDocument": { "uri": uri(&path) }, "position": { "line": 5, "character": 21 } });
@@ -94,5 +98,30 @@ fn a_code_action_inserts_suggestions_into_the_edited_text() {
     let unknown = json!({ "command": "bellwether.suggestAnnotations", "arguments": [uri(&path), "Gone"] });
     let error = client.try_request("workspace/executeCommand", unknown).unwrap_err();
     assert!(error["message"].as_str().unwrap().contains("no deployable contract Gone"), "{error}");
+    client.shut_down_while_fuzzing();
+}
+
+#[test]
+fn a_mistake_in_an_annotation_is_shown_at_its_word_before_the_save() {
+    let source = METER.replace("/// #invariant total <= 300;\n/// #invariant totl > 0;\n", "");
+    let project = Project::files(&[("src/Meter.sol", &source)]);
+    let (mut client, path) = (Client::open_folder(&project.root(), project.options()), project.path("src/Meter.sol"));
+    client.open(&path);
+    client.status("quiet");
+    for (typed, words, wrong) in [("+ amont;", "`amont`", Some("amont")), ("+ amount", "`;`", None)] {
+        let text = source.replace("+ amount;", typed);
+        client.change(&path, json!([{ "text": text }]));
+        let is_shown = |shown: &[Value]| matches!(shown, [one] if one["message"].to_string().contains(words));
+        let range = client.diagnostics_with(&path, words, is_shown)[0]["range"].clone();
+        match wrong {
+            Some(word) => assert_eq!(range["start"], position(&text, word)),
+            None => {
+                let at =
+                    json!({ "textDocument": { "uri": uri(&path) }, "range": range, "context": { "diagnostics": [] } });
+                let fix = &client.request("textDocument/codeAction", at)[0]["edit"]["changes"][uri(&path)][0];
+                assert_eq!(fix["newText"], ";");
+            }
+        }
+    }
     client.shut_down_while_fuzzing();
 }

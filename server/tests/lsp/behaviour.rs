@@ -157,7 +157,7 @@ fn accepting_all_edits_clears_hints_alone_until_they_change_or_it_is_undone() {
     poll_until("the accepted code again", || is_accepted(&mut client));
     client.request("workspace/executeCommand", json!({ "command": "bellwether.undoAcceptance", "arguments": [] }));
     client.diagnostics_with(&file, "the first hint", |shown| {
-        is_hint(shown) && shown[0]["message"].to_string().contains("returns 2")
+        is_hint(shown) && shown[0]["message"] == "behaviour changed: returns: 2 (was: 1)"
     });
     client.shut_down_while_fuzzing();
 }
@@ -188,7 +188,7 @@ fn a_base_that_does_not_compile_is_named_in_a_lens() {
     let is_shown = (0..1200).any(|_| {
         std::thread::sleep(std::time::Duration::from_millis(50));
         let lenses = client.request("textDocument/codeLens", json!({ "textDocument": { "uri": uri(&file) } }));
-        lenses.to_string().contains("not compared: Fees.sol does not compile in the baseline")
+        lenses.to_string().contains("not compared: Fees.sol does not compile in the base")
     });
     assert!(is_shown);
     client.shut_down_while_fuzzing();

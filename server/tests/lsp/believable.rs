@@ -56,6 +56,6 @@ fn rewrites_that_keep_the_meaning_keep_the_findings() {
 
 #[test]
 fn a_missing_or_stale_verdict_does_not_count_as_changed() {
-    assert_eq!(["", "stale: 1 finding", "waiting for 2 tests"].map(Shown::of), [Shown::Pending; 3]);
+    assert_eq!(["", "stale: 1 finding", "pending: 2 tests"].map(Shown::of), [Shown::Pending; 3]);
     assert_eq!(["✓ 3 tests", "no findings · 75 % of branches"].map(Shown::of), [Shown::Clean; 2]);
 }

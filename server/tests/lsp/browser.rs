@@ -23,7 +23,7 @@ fn the_extension_works_in_vscode() {
         .env("BELLWETHER_TEST_CACHE", forge::cache())
         .env("BELLWETHER_TEST_OUTPUT", &output)
         .output()
-        .unwrap_or_else(|error| panic!("node cannot be started ({error}): install Node 20 or newer"));
+        .unwrap_or_else(|error| panic!("node cannot be started ({error}): install Node 26 or newer"));
     let told = [day.stdout, day.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());
     assert!(day.status.success(), "pictures and logs of the steps are in {}:\n{}", output.display(), told.join("\n"));
 }

@@ -63,7 +63,10 @@ fn message_at(shown: &[Value], line: u64) -> Option<&str> {
 fn only_the_contract_and_edited_or_failing_functions_have_lenses_and_the_edit_is_marked() {
     let project = pool();
     let (mut client, file) = (open(&project), project.path("Pool.sol"));
-    expect!["2: ✓ checks hold"].assert_eq(&lenses(&mut client, &file).join("\n"));
+    expect![[r#"
+        2: 1 assertion held · no check ran on tick
+        14: ✓ held … times"#]]
+    .assert_eq(&lenses(&mut client, &file).join("\n"));
 
     save(&mut client, &project, &POOL.replace("* 2", "* 3"));
     let is_mark = |it: &Value| it["range"]["start"]["line"] == 6 && it["relatedInformation"].is_array();
@@ -74,9 +77,10 @@ fn only_the_contract_and_edited_or_failing_functions_have_lenses_and_the_edit_is
     let has_settled = |lens: &String| lens.ends_with("behaviour changed");
     crate::client::poll::poll_until("the verdict on the edit", || lenses(&mut client, &file).iter().any(has_settled));
     expect![[r#"
-        2: ✗ failing
+        2: ✗ 1 finding
         5: no findings · behaviour changed
-        13: ✗ failing"#]]
+        13: ✗ 1 finding
+        14: ✗ failing"#]]
     .assert_eq(&lenses(&mut client, &file).join("\n"));
     client.shut_down_while_fuzzing();
 }
@@ -125,7 +129,9 @@ fn an_edit_has_its_result_after_its_search_however_slow_its_calls_are() {
     client.status("fuzzing");
 
     save(&mut client, &project, &SLOW.replace("seed, 1", "seed, 2"));
-    crate::client::poll::poll_until("the result of the edit", || lenses(&mut client, &file) == ["2: no findings"]);
+    crate::client::poll::poll_until("the result of the edit", || {
+        lenses(&mut client, &file) == ["2: no findings · no check ran on mix"]
+    });
     let log = client.shut_down_while_fuzzing();
     let shares = log.lines().rfind(|line| line.contains("timeline shares")).unwrap();
     let milliseconds: u64 = shares.split_once("cpu=").unwrap().1.split_once("ms").unwrap().0.parse().unwrap();

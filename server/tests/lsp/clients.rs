@@ -121,6 +121,7 @@ fn scenario(name: &str, encoding: Encoding, way: &Way) {
 
         // It is appended to an open file, after multi-byte characters.
         let other = written.replacen("function test_skim_doesNotPanic", "function other", 1);
+        let other = other.replacen("Bellwether finding", "Once", 1);
         let (body, end) = other.trim_end().rsplit_once('}').unwrap();
         let other = format!("{body}/* \u{1F514} \u{e9} */ }}{end}\n");
         project.write("test/Vault.bellwether.t.sol", &other);

@@ -47,20 +47,13 @@ fn unsaved_edits_move_a_finding_and_an_edit_of_its_line_makes_it_stale() {
 
         **assertion can fail** · `Vault` · assertion
 
-        `0 >= 1`: `address(this).balance` is 0, `totalShares + totalQueued` is 1  
-        `totalQueued` became 1 at [src/Vault.sol:58](<file://$ROOT/src/Vault.sol#L60>), in `requestWithdrawal(1)`  
-        `totalShares` became 0 at [src/Vault.sol:56](<file://$ROOT/src/Vault.sol#L58>), in `requestWithdrawal(1)`
+        `0 >= 9.95e17`: `address(this).balance` is 0, `totalShares + totalQueued` is 9.95e17  
+        `totalQueued` became 9.95e17 at [src/Vault.sol:58](<file://$ROOT/src/Vault.sol#L60>), in `requestWithdrawal(1e18)`  
+        `totalShares` became 0 at [src/Vault.sol:56](<file://$ROOT/src/Vault.sol#L58>), in `requestWithdrawal(1e18)`
 
-        1. **owner** deploys [`new Vault(owner)`](<file://$ROOT/src/Vault.sol#L9>) → ok
-        2. **owner** calls [`deposit{value: 1 wei}()`](<file://$ROOT/src/Vault.sol#L41>) → ok
-           - `totalShares`: 0 → 1
-           - `balance`: 0 → 1 wei
-        3. **owner** calls [`requestWithdrawal(1)`](<file://$ROOT/src/Vault.sol#L51>) → ok
-           - `totalShares`: 1 → 0
-           - `totalQueued`: 0 → 1
-        4. **owner** calls [`skim()`](<file://$ROOT/src/Vault.sol#L76>) → panic 0x01: assertion failed
-
-        These calls make the assertion fail.
+        - alice: [`deposit{value: 1 ether}()`](<file://$ROOT/src/Vault.sol#L41>)
+        - alice: [`requestWithdrawal(1e18)`](<file://$ROOT/src/Vault.sol#L51>)
+        - bob: [`skim()`](<file://$ROOT/src/Vault.sol#L76>) → panic 0x01: assertion failed
 
         *Found after … with seed 1.*
     "#]]

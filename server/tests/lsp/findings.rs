@@ -41,7 +41,7 @@ fn a_finding_is_shown_tested_and_cleared_by_its_fix() {
               "href": "file://$CACHE/docs/oracles/assertion.md"
             },
             "source": "bellwether",
-            "message": "assertion can fail: deposit{value: 1 wei}() → requestWithdrawal(1) → skim()",
+            "message": "assertion can fail: deposit{value: 1 ether}() → requestWithdrawal(1e18) → skim()",
             "relatedInformation": [
               {
                 "location": {
@@ -55,21 +55,21 @@ fn a_finding_is_shown_tested_and_cleared_by_its_fix() {
                   "uri": "file://$ROOT/src/Vault.sol",
                   "range": "38:4-38:41"
                 },
-                "message": "2. owner: deposit{value: 1 wei}() → ok"
+                "message": "2. alice: deposit{value: 1 ether}() → ok"
               },
               {
                 "location": {
                   "uri": "file://$ROOT/src/Vault.sol",
                   "range": "48:4-48:82"
                 },
-                "message": "3. owner: requestWithdrawal(1) → ok"
+                "message": "3. alice: requestWithdrawal(1e18) → ok"
               },
               {
                 "location": {
                   "uri": "file://$ROOT/src/Vault.sol",
                   "range": "73:4-73:56"
                 },
-                "message": "4. owner: skim() → panic 0x01: assertion failed"
+                "message": "4. bob: skim() → panic 0x01: assertion failed"
               }
             ],
             "data": "9277804e2726d70f"
@@ -85,20 +85,13 @@ fn a_finding_is_shown_tested_and_cleared_by_its_fix() {
     expect![[r#"
         **assertion can fail** · `Vault` · assertion
 
-        `0 >= 1`: `address(this).balance` is 0, `totalShares + totalQueued` is 1  
-        `totalQueued` became 1 at [src/Vault.sol:58](<file://$ROOT/src/Vault.sol#L58>), in `requestWithdrawal(1)`  
-        `totalShares` became 0 at [src/Vault.sol:56](<file://$ROOT/src/Vault.sol#L56>), in `requestWithdrawal(1)`
+        `0 >= 9.95e17`: `address(this).balance` is 0, `totalShares + totalQueued` is 9.95e17  
+        `totalQueued` became 9.95e17 at [src/Vault.sol:58](<file://$ROOT/src/Vault.sol#L58>), in `requestWithdrawal(1e18)`  
+        `totalShares` became 0 at [src/Vault.sol:56](<file://$ROOT/src/Vault.sol#L56>), in `requestWithdrawal(1e18)`
 
-        1. **owner** deploys [`new Vault(owner)`](<file://$ROOT/src/Vault.sol#L7>) → ok
-        2. **owner** calls [`deposit{value: 1 wei}()`](<file://$ROOT/src/Vault.sol#L39>) → ok
-           - `totalShares`: 0 → 1
-           - `balance`: 0 → 1 wei
-        3. **owner** calls [`requestWithdrawal(1)`](<file://$ROOT/src/Vault.sol#L49>) → ok
-           - `totalShares`: 1 → 0
-           - `totalQueued`: 0 → 1
-        4. **owner** calls [`skim()`](<file://$ROOT/src/Vault.sol#L74>) → panic 0x01: assertion failed
-
-        These calls make the assertion fail.
+        - alice: [`deposit{value: 1 ether}()`](<file://$ROOT/src/Vault.sol#L39>)
+        - alice: [`requestWithdrawal(1e18)`](<file://$ROOT/src/Vault.sol#L49>)
+        - bob: [`skim()`](<file://$ROOT/src/Vault.sol#L74>) → panic 0x01: assertion failed
 
         *Found after … with seed 1.*
     "#]]
@@ -125,10 +118,11 @@ fn a_finding_is_shown_tested_and_cleared_by_its_fix() {
         contract VaultRegressionTest {
             Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
             address constant owner = 0x000000000000000000000000000000000000F00D;
+            address constant alice = 0x00000000000000000000000000000000000A11cE;
+            address constant bob = 0x0000000000000000000000000000000000000B0b;
             Vault vault;
 
             function setUp() public {
-                vm.deal(owner, 1 wei);
                 vm.startPrank(owner);
                 vault = new Vault(owner);
                 vm.stopPrank();
@@ -136,21 +130,21 @@ fn a_finding_is_shown_tested_and_cleared_by_its_fix() {
 
             /// Bellwether finding 9277804e2726d70f: assertion can fail, src/Vault.sol:78.
             function test_skim_doesNotPanic() public {
-                vm.startPrank(owner);
-                vault.deposit{value: 1 wei}();
-                vault.requestWithdrawal(1);
+                vm.deal(alice, 1 ether);
+                vm.prank(alice);
+                vault.deposit{value: 1 ether}();
+                vm.prank(alice);
+                vault.requestWithdrawal(1e18);
 
-                try vault.skim() {}
-                catch Panic(uint256 code) {
-                    require(code != 0x01, "assertion can fail");
-                } catch {
-                    // Reverting is a valid fix.
-                }
+                vm.prank(bob);
+                vault.skim();
             }
         }
 
         interface Vm {
             function deal(address account, uint256 balance) external;
+            function prank(address sender) external;
+            function prank(address sender, address origin) external;
             function startPrank(address sender) external;
             function startPrank(address sender, address origin) external;
             function stopPrank() external;
@@ -196,27 +190,16 @@ fn a_hover_does_not_repeat_its_diagnostic() {
     options["diagnosticsInHover"] = json!(true);
     let mut client = Client::open_folder(&project.root(), options);
     let found = client.diagnostics(&vault);
-    let message = "assertion can fail: deposit{value: 1 wei}() → requestWithdrawal(1) → skim()\n\
-                   0 >= 1: address(this).balance is 0, totalShares + totalQueued is 1";
-    assert_eq!(found[0]["message"], message);
-    let calls = found[0]["relatedInformation"].as_array().unwrap().iter();
-    let calls: Vec<&str> = calls.map(|related| related["message"].as_str().unwrap()).collect();
-    expect![[r#"
-        1. owner: new Vault(owner) → ok
-        2. owner: deposit{value: 1 wei}() → ok
-             totalShares: 0 → 1
-             balance: 0 → 1 wei
-        3. owner: requestWithdrawal(1) → ok
-             totalShares: 1 → 0
-             totalQueued: 0 → 1
-        4. owner: skim() → panic 0x01: assertion failed"#]]
-    .assert_eq(&calls.join("\n"));
+    assert_eq!(found[0]["message"], "assertion can fail: deposit{value: 1 ether}() → requestWithdrawal(1e18) → skim()");
     let hover = client.request("textDocument/hover", place(&vault, &found[0]["range"]["start"]));
     expect![[r#"
-        `totalQueued` became 1 at [src/Vault.sol:58](<file://$ROOT/src/Vault.sol#L58>), in `requestWithdrawal(1)`  
-        `totalShares` became 0 at [src/Vault.sol:56](<file://$ROOT/src/Vault.sol#L56>), in `requestWithdrawal(1)`
+        `0 >= 9.95e17`: `address(this).balance` is 0, `totalShares + totalQueued` is 9.95e17  
+        `totalQueued` became 9.95e17 at [src/Vault.sol:58](<file://$ROOT/src/Vault.sol#L58>), in `requestWithdrawal(1e18)`  
+        `totalShares` became 0 at [src/Vault.sol:56](<file://$ROOT/src/Vault.sol#L56>), in `requestWithdrawal(1e18)`
 
-        These calls make the assertion fail.
+        - alice: [`deposit{value: 1 ether}()`](<file://$ROOT/src/Vault.sol#L39>)
+        - alice: [`requestWithdrawal(1e18)`](<file://$ROOT/src/Vault.sol#L49>)
+        - bob: [`skim()`](<file://$ROOT/src/Vault.sol#L74>) → panic 0x01: assertion failed
 
         *Found after … with seed 1.*
     "#]]

@@ -53,10 +53,11 @@ pub(crate) fn lenses(client: &mut Client, path: &Path) -> Vec<String> {
             None => title.to_owned(),
         };
         let title = match title
-            .split_once(" evaluated ")
-            .and_then(|(before, rest)| Some((before, rest.split_once(" time")?.1)))
+            .strip_prefix("✓ held ")
+            .or(title.strip_prefix("stale: held "))
+            .and_then(|rest| rest.split_once(" times"))
         {
-            Some((before, after)) => format!("{before} evaluated … times{}", after.trim_start_matches('s')),
+            Some((count, _)) => title.replace(count, "…"),
             None => title,
         };
         format!("{}: {title}", lens["range"]["start"]["line"].as_u64().unwrap() + 1)
@@ -81,12 +82,13 @@ fn lenses_show_findings_coverage_and_unfuzzed_contracts() {
     expect![[r#"
         3: ✗ 1 finding · fuzzed 87 % of branches · … transactions
         7: no findings · fuzzed 100 % of branches
-        11: every call reverted · fuzzed 50 % of branches
+        11: not reached: every call reverted, the first with revert "early" · fuzzed 50 % of branches
         15: ✗ 1 finding · fuzzed 100 % of branches
+        16: ✗ failing
         20: not fuzzed: its constructor always fails
-        28: ✓ 1 assertion · fuzzed 75 % of branches · … transactions
-        28: proved: no assertion here can fail within this world
-        31: ✓ 1 assertion · assert evaluated … times · fuzzed 75 % of branches"#]]
+        28: 1 assertion held · fuzzed 75 % of branches · … transactions
+        31: 1 assertion held · fuzzed 75 % of branches
+        34: ✓ held … times · proved"#]]
     .assert_eq(&lenses(&mut client, &gate).join("\n"));
     client.shut_down_while_fuzzing();
 }
@@ -131,14 +133,13 @@ fn after_a_save_each_lens_keeps_its_line_and_text_until_the_new_verdict() {
     client.save(&gate, &edited);
     client.next_build();
     let of_add = |client: &mut Client| lenses(client, &gate).into_iter().find(|it| it.starts_with("31: "));
-    let (old, new) =
-        ("31: stale: 1 assertion · assert evaluated … times · fuzzed 75 % of branches", "31: ✓ 1 assertion");
+    let (old, new) = ("31: stale: 1 assertion held · fuzzed 75 % of branches", "31: 1 assertion held");
     client.status("paused");
     assert!(of_add(&mut client).is_some_and(|it| it == old || it.starts_with(new)));
     client.request("workspace/executeCommand", json!({ "command": "bellwether.resume" }));
     crate::client::poll::poll_until("the new verdict", || {
         let lens = of_add(&mut client).expect("the lens stays");
-        assert!(lens == old || lens.starts_with(new) || lens.starts_with("31: searching"), "{lens}");
+        assert!(lens == old || lens.starts_with(new) || lens.starts_with("31: pending"), "{lens}");
         lens.starts_with(new)
     });
     client.shut_down_while_fuzzing();
@@ -155,7 +156,7 @@ fn a_click_on_the_lens_of_a_finding_shows_it_and_others_explain_their_verdict() 
     let lenses = client.request("textDocument/codeLens", json!({ "textDocument": { "uri": uri(&gate) } }));
     let is_found = |lens: &&Value| lens["command"]["title"].as_str().unwrap().starts_with('✗');
     let (found_here, others): (Vec<&Value>, Vec<&Value>) = lenses.as_array().unwrap().iter().partition(is_found);
-    assert_eq!(found_here.len(), 2);
+    assert_eq!(found_here.len(), 3);
     for lens in others {
         client.request("workspace/executeCommand", lens["command"].clone());
         assert_eq!(client.notification("window/showMessage")["message"], lens["command"]["arguments"][0]);

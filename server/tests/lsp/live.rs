@@ -48,13 +48,13 @@ fn wait_for_tests(client: &mut Client, passed: u64, failed: u64) {
 }
 
 #[test]
-fn an_edit_that_breaks_tests_loses_its_check_mark() {
+fn an_edit_that_breaks_tests_is_marked() {
     let project = Project::files(&[("foundry.toml", ""), ("src/Till.sol", TILL), ("test/Till.t.sol", TILL_TEST)]);
     let till = project.path("src/Till.sol");
     let mut client = Client::open_folder(&project.root(), project.options());
     client.open(&till);
     wait_for_tests(&mut client, 3, 0);
-    assert!(lenses(&mut client, &till).iter().all(|lens| lens.contains('✓')));
+    assert!(lenses(&mut client, &till).iter().all(|lens| lens.contains(" held")));
 
     let save = |client: &mut Client, text: &str| {
         client.change(&till, json!([{ "text": text }]));
@@ -65,7 +65,7 @@ fn an_edit_that_breaks_tests_loses_its_check_mark() {
     expect![[r#"
         2: ✗ breaks 2 tests · fuzzed 100 % of branches · … transactions
         4: ✗ breaks 2 tests · fuzzed 100 % of branches
-        5: ✓ 1 test · fuzzed 100 % of branches"#]]
+        5: 1 test held · fuzzed 100 % of branches"#]]
     .assert_eq(&lenses(&mut client, &till).join("\n"));
     let gutter = client.request("bellwether/coverage", json!({}))[0].clone();
     assert_eq!((&gutter["failing"], &gutter["reached"]), (&json!([2, 3]), &json!([4])), "{gutter}");
@@ -81,7 +81,7 @@ fn an_edit_that_breaks_tests_loses_its_check_mark() {
 
     save(&mut client, TILL);
     wait_for_tests(&mut client, 3, 0);
-    assert!(lenses(&mut client, &till).iter().all(|lens| lens.contains('✓')));
+    assert!(lenses(&mut client, &till).iter().all(|lens| lens.contains(" held")));
     client.shut_down_while_fuzzing();
 }
 

@@ -49,8 +49,7 @@ fn a_broken_rule_is_a_warning_at_the_edit_and_can_be_kept_as_an_annotation() {
         let lenses = client.request("textDocument/codeLens", json!({ "textDocument": { "uri": uri(&file) } }));
         let titles = Vec::from_iter(lenses.as_array().unwrap().iter().map(|lens| lens["command"]["title"].to_string()));
         let marked = Vec::from_iter(titles.iter().filter(|title| title.contains('✗')));
-        matches!(&marked[..], [only] if only.contains("breaks a rule of the baseline"))
-            && titles[0].contains("an edit to review")
+        matches!(&marked[..], [only] if only.contains("breaks a rule of the base"))
     });
 
     let params = json!({ "textDocument": { "uri": uri(&file) }, "range": range, "context": { "diagnostics": [] } });

@@ -45,7 +45,7 @@ fn a_finding_is_replayed_for_its_trace_and_copied_as_json() {
         `n` became 5 at src/Counter.sol:5, in `add(5)`
 
         1. owner: new Counter() → ok  (src/Counter.sol:2)
-        2. owner: add(5) → panic 0x01: assertion failed  (src/Counter.sol:4)
+        2. alice: add(5) → panic 0x01: assertion failed  (src/Counter.sol:4)
            n: 0 → 5  (src/Counter.sol:5)
            check()  (src/Counter.sol:6)
              reads n is 5

@@ -37,12 +37,14 @@ fn hover(client: &mut Client, path: &Path, line: usize) -> Value {
     client.request("textDocument/hover", json!({ "textDocument": { "uri": uri(path) }, "position": position }))
 }
 
-/// The hovers on all lines except those about a contract's world, with transaction counts redacted.
+/// The hovers on all lines except those about a contract's world and a function's facts, with transaction counts redacted.
 fn hovers(client: &mut Client, path: &Path, text: &str) -> String {
     let mut told = String::new();
     for (number, line) in text.lines().enumerate() {
         let hover = hover(client, path, number);
-        let why = hover["contents"]["value"].as_str().filter(|why| !why.starts_with("Fuzzed as"));
+        let why = hover["contents"]["value"]
+            .as_str()
+            .filter(|why| !why.starts_with("Fuzzed as") && !line.contains("function "));
         let Some(why) = why else { continue };
         let why = match (why.split_once(", in "), why.split_once(" transactions.")) {
             (Some((before, _)), Some((_, after))) => format!("{before}, in … transactions.{after}"),

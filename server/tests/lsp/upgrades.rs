@@ -49,7 +49,7 @@ fn summary(diagnostics: &[Value]) -> Vec<String> {
     diagnostics.iter().map(tell).collect()
 }
 
-const FOUND: &str = "1 5 `fee` now reads what `owner` wrote: fee()";
+const FOUND: &str = "1 5 the upgrade changes the storage layout: `fee` now reads what `owner` wrote: fee()";
 
 #[test]
 fn without_git_a_save_is_compared_with_the_first_build() {
@@ -101,8 +101,8 @@ fn a_quick_fix_says_that_nothing_is_deployed() {
     let context = json!({ "diagnostics": [], "only": ["quickfix"] });
     let params = json!({ "textDocument": { "uri": uri(&vault) }, "range": found[0]["range"], "context": context });
     let actions = client.request("textDocument/codeAction", params);
-    assert_eq!(actions[0]["title"], "Nothing is deployed yet");
-    project.apply(&actions[0]["edit"]);
+    assert_eq!([&actions[0]["title"], &actions[1]["title"]], ["Move fee to the end", "Nothing is deployed yet"]);
+    project.apply(&actions[1]["edit"]);
     let settings = project.path("bellwether.toml");
     client.notify("workspace/didChangeWatchedFiles", json!({ "changes": [{ "uri": uri(&settings), "type": 1 }] }));
     client.diagnostics_with(&vault, "nothing once no version is deployed", <[Value]>::is_empty);
@@ -127,7 +127,8 @@ fn a_base_that_does_not_compile_keeps_the_finding() {
     client.save(&vault, &format!("{}// the same\n", after()));
     client.diagnostics_with(&vault, "the finding and the note", |shown| {
         let shown = summary(shown).concat();
-        shown.contains("1 5 `fee` now reads") && shown.contains("src/Vault.sol does not compile in the last commit")
+        shown.contains("1 5 the upgrade changes the storage layout: `fee` now reads")
+            && shown.contains("src/Vault.sol does not compile in the last commit")
     });
     client.shut_down();
 }
@@ -136,6 +137,26 @@ fn a_base_that_does_not_compile_keeps_the_finding() {
 fn hover(client: &mut Client, file: &Path, diagnostic: &Value) -> String {
     let place = json!({ "textDocument": { "uri": uri(file) }, "position": diagnostic["range"]["start"] });
     client.request("textDocument/hover", place)["contents"]["value"].as_str().unwrap().to_owned()
+}
+
+#[test]
+fn a_quick_fix_moves_an_inserted_variable_to_the_end() {
+    let project = Project::files(&[("foundry.toml", ""), ("src/Vault.sol", BEFORE)]);
+    commit(&project.root());
+    let vault = project.path("src/Vault.sol");
+    std::fs::write(&vault, after()).unwrap();
+    let mut client = Client::open_folder(&project.root(), project.options());
+    client.open(&vault);
+    let found = client.diagnostics_with(&vault, "the changed layout", |shown| !shown.is_empty());
+    let params =
+        json!({ "textDocument": { "uri": uri(&vault) }, "range": found[0]["range"], "context": { "diagnostics": [] } });
+    project.apply(&client.request("textDocument/codeAction", params)[0]["edit"]);
+    let moved = std::fs::read_to_string(&vault).unwrap();
+    client.change(&vault, json!([{ "text": moved }]));
+    client.save(&vault, &moved);
+    client.diagnostics_with(&vault, "nothing after the move", <[Value]>::is_empty);
+    assert_eq!(moved.replace("    uint256 public fee;\n", ""), BEFORE);
+    client.shut_down_while_fuzzing();
 }
 
 #[test]
@@ -241,7 +262,12 @@ fn the_command_line_compares_with_the_last_commit() {
     let output = bellwether(folder.path(), &fuzz);
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    assert!(text.contains("error[layout-change]: `fee` now reads what `owner` wrote: fee()"), "{text}");
+    assert!(
+        text.contains(
+            "error[layout-change]: the upgrade changes the storage layout: `fee` now reads what `owner` wrote"
+        ),
+        "{text}"
+    );
     assert!(text.contains("Run on what the last commit stored, `fee()` returns"), "{text}");
     let found = std::fs::read_dir(folder.path().join("found")).unwrap().next().unwrap().unwrap().path();
     let replay = || bellwether(folder.path(), &["replay", found.to_str().unwrap()]);

@@ -100,7 +100,8 @@ contract Pool {
         - `token.connect(pool)`
     "#]]
     .assert_eq(hover["contents"]["value"].as_str().unwrap());
-    assert_eq!(client.request("textDocument/hover", place(&pool, &position(source, "f() external"))), Value::Null);
+    let of_function = client.request("textDocument/hover", place(&pool, &position(source, "f() external")));
+    assert!(!of_function.to_string().contains("Fuzzed as"), "{of_function}");
     client.shut_down();
 }
 

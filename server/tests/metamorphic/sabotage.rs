@@ -105,7 +105,8 @@ impl Run<'_> {
     fn attempt(&mut self, sources: &Sources, sabotage: Sabotage) {
         let (started, edit) = (Instant::now(), &sabotage.edit);
         self.server.save(sources);
-        if !self.server.wait(|server| shown(server, edit) == Shown::Clean) {
+        // A check gets its ✓ only after the search of the save.
+        if !self.server.wait_for(3 * self.workspace.plan.patience, |server| shown(server, edit) == Shown::Clean) {
             let title = self.server.title(&edit.file, edit.line);
             return self.tally.skip(format!("{edit}: before the edit, the lens says {title:?}"));
         }

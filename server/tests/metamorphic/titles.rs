@@ -2,7 +2,7 @@
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Shown {
-    /// `✓` or "no findings".
+    /// `✓`, checks that held, or "no findings".
     Clean,
     Failing,
     /// No verdict on the current code.
@@ -14,11 +14,12 @@ pub(crate) enum Shown {
 impl Shown {
     pub(crate) fn of(title: &str) -> Self {
         let starts = |words: &[&str]| words.iter().any(|it| title.starts_with(it));
-        if starts(&["✓", "no findings"]) {
+        if starts(&["✓", "no findings"]) || title.split('·').next().is_some_and(|it| it.trim_end().ends_with(" held"))
+        {
             Self::Clean
-        } else if starts(&["✗", "every call", "likely cause", "runs in"]) {
+        } else if starts(&["✗", "not reached: every call", "likely cause", "runs in"]) {
             Self::Failing
-        } else if title.is_empty() || starts(&["stale", "waiting", "pending", "not fuzzed yet"]) {
+        } else if title.is_empty() || starts(&["stale", "pending"]) {
             Self::Pending
         } else {
             Self::Inconclusive

@@ -9,7 +9,7 @@ fn old_sees_the_keys_that_a_call_adds_or_deletes() {
         /// #if_succeeds forall (address a in credit) a != msg.sender ==> credit[a] >= old(credit[a]); => broken
         /// #if_succeeds forall (address a in credit) let b := a in credit[a] <= old(this.credit(b)) + 255; => holds
         /// #if_succeeds {} forall (address a in old(credit)) old(credit[a]) > 0; => holds
-        /// #if_succeeds forall (address a in credit) old(1 / credit[a]) <= 1; => not always checked
+        /// #if_succeeds forall (address a in credit) old(1 / credit[a]) <= 1; => partly checked
         contract A {
             mapping(address => uint256) public credit;
             uint256[] list;
@@ -130,5 +130,17 @@ fn calldata_can_be_sliced() {
             /// #if_succeeds let rest := data[1:data.length] in rest.length == data.length - 1; => holds
             function hash(bytes calldata data) external returns (bytes32) { return keccak256(data[1:]); }
         }",
+    );
+}
+
+#[test]
+fn a_wrong_answer_of_the_caller_excuses_a_revert() {
+    check(
+        "interface Receiver { function accept() external returns (bytes4); }
+        contract A { uint n;
+            /// #succeeds_if true; => holds
+            function leave() external {
+                n++;
+                if (msg.sender.code.length > 0) require(Receiver(msg.sender).accept() == Receiver.accept.selector); } }",
     );
 }

@@ -254,8 +254,8 @@ fn structs_at_a_passed_position_collide_in_any_member() {
             libraries.concat()
         ),
         expect![[r#"
-            error[slot-collision] 10: `owner` of Owners.Data is written as `fee` of Fees.Data: setFee(0)
-              The call writes `fee` of Fees.Data to slot 0x47dc25f21c7793543edaeb1ef19d41726ddbada967ae9a7980b9bd8a45228a5f, where `owner` of Owners.Data is kept: it was owner and is 0x0000000000000000000000000000000000000000 now.
+            error[slot-collision] 10: `owner` of Owners.Data is written as `fee` of Fees.Data: setFee(100)
+              The call writes `fee` of Fees.Data to slot 0x47dc25f21c7793543edaeb1ef19d41726ddbada967ae9a7980b9bd8a45228a5f, where `owner` of Owners.Data is kept: it was owner and is 0x0000000000000000000000000000000000000064 now.
         "#]],
     );
 }
@@ -273,7 +273,7 @@ fn a_slot_is_followed_into_a_function_that_an_import_renames() {
             function setFee(uint256 fee) external { put(FEE, fee % 100); } }",
     );
     expect![[r#"
-        error[slot-collision] 3: `total` of A is written as slot `FEE`: setFee(0)
+        error[slot-collision] 3: `total` of A is written as slot `FEE`: setFee(100)
           The call writes to slot `FEE`, which is slot 0, where `total` of A is kept: it was 5 and is 0 now.
     "#]]
     .assert_eq(&told::findings(&mut sandbox));

@@ -199,10 +199,15 @@ impl Campaign {
         }
     }
 
-    /// Lets the search taper off once it has run for `full_speed` after a build, unless it keeps finding new coverage. The
-    /// campaign is then quiet until the next build. With `None`, the default, results do not depend on time.
-    pub fn taper_after(&self, full_speed: Option<Duration>) {
-        self.queue.taper_after(full_speed);
+    /// Lets the search rest once it has found nothing new in `plateau` of CPU time, or has used its credit. The campaign is then
+    /// quiet until the next build or [`trickle`](Self::trickle). With `None`, the default, results do not depend on time.
+    pub fn rest_after(&self, plateau: Option<Duration>) {
+        self.queue.rest_after(plateau);
+    }
+
+    /// Lets a resting search go on for a moment, after which [`Event::Quiet`] is sent again. Does nothing if no work is left.
+    pub fn trickle(&self) {
+        self.queue.trickle();
     }
 
     /// Whether the fuzzers are running, and an edit has not had its share of the search yet.

@@ -13,7 +13,7 @@ use std::{
 
 impl Campaign {
     /// The sessions on a build in which these callers run.
-    fn sessions_of(&self, build: &Arc<Build>, callers: Callers) -> Vec<Arc<Session>> {
+    pub fn sessions_of(&self, build: &Arc<Build>, callers: Callers) -> Vec<Arc<Session>> {
         let mut sessions = Vec::new();
         for session in self.sessions().values() {
             if Arc::ptr_eq(&session.harness.build, build) && session.coverage_of(callers).is_some() {

@@ -148,7 +148,7 @@ fn root_of(build: &Build) -> Option<&Path> {
 /// Whether a contract is production code, or a test's subclass or wrapper of some.
 fn has_production_code(build: &Build, products: &Products, id: ContractId) -> bool {
     let contract = build.contract(id);
-    let sources = std::collections::BTreeSet::from_iter(contract.runtime.map.iter().filter_map(|it| it.source));
+    let sources = std::collections::BTreeSet::from_iter(contract.runtime.map.elements().filter_map(|it| it.source));
     let mut others = sources.into_iter().filter(|source| *source != contract.source).map(|source| build.source(source));
     is_product(build, products, id)
         || HarnessKind::of(build, id) == HarnessKind::Contract

@@ -120,6 +120,7 @@ fn lines_of(rule: &IgnoreRule, source: &Source) -> Vec<RangeInclusive<u32>> {
     if !place.fits_file(&source.name) {
         return Vec::new();
     }
+    const ALL_LINES: RangeInclusive<u32> = 1..=u32::MAX;
     let is_named = |kinds: &[NodeKind], name: &Option<String>| {
         let of = |node: &&Node| kinds.contains(&node.kind) && name.as_ref() == Some(&node.name);
         source.semantics.nodes.iter().filter(of).map(|node| node.span).collect::<Vec<_>>()
@@ -128,7 +129,7 @@ fn lines_of(rule: &IgnoreRule, source: &Source) -> Vec<RangeInclusive<u32>> {
     let functions = is_named(&[NodeKind::Function, NodeKind::Modifier], &place.function);
     let lines = |span: &Span| source.lines.line(span.start)..=source.lines.line(span.end);
     match (&place.contract, &place.function) {
-        (None, None) => vec![1..=u32::MAX],
+        (None, None) => vec![ALL_LINES],
         (Some(_), None) => contracts.iter().map(lines).collect(),
         (None, Some(_)) => functions.iter().map(lines).collect(),
         (Some(_), Some(_)) => {

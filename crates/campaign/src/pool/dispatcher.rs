@@ -6,6 +6,7 @@ use super::{
     foreground::{Foreground, ThreadPriority},
     lanes::{Grant, Lane, PerLane, Phase, Scheduler},
     membership::{MemberId, Membership},
+    memory::{MemoryUse, divide},
     task::{LEAST_WORK, Spent, Task, Work},
     waiting::Waiting,
 };
@@ -40,6 +41,8 @@ pub(crate) struct State {
     /// The number of threads, without the retired ones.
     pub(super) threads: usize,
     foreground: Foreground,
+    /// The bytes of the process outside the corpora, if it is measured.
+    overhead: u64,
 }
 
 /// A campaign, as the pool sees it.
@@ -141,7 +144,7 @@ impl Dispatcher {
                 state.foreground.remove(*priority);
                 return None;
             }
-            let shortest_rest = state.end_rests();
+
             if let Some(slice) = state.pop(true) {
                 // On a busy machine, the search of an edit takes longer than the foreground time.
                 if !state.is_searching_edit() {
@@ -152,10 +155,7 @@ impl Dispatcher {
             rest(&|id, generation| {
                 state.members.get(&id).is_some_and(|member| member.membership.generation() == generation)
             });
-            match shortest_rest {
-                Some(left) => _ = self.changed.wait_for(&mut state, left),
-                None => self.wait(&mut state),
-            }
+            self.wait(&mut state);
         }
     }
 
@@ -217,17 +217,32 @@ impl Dispatcher {
         }
     }
 
-    /// Sets a campaign's memory request and the sessions that share it, including retired sessions. The largest request
-    /// is divided equally among campaigns with sessions, and each campaign's part equally among its sessions.
+    /// Sets a campaign's memory request and the sessions that share it, including retired sessions.
     pub(crate) fn ask_for_memory(&self, id: MemberId, bytes: u64, sessions: Vec<Weak<Session>>) {
         let mut state = self.lock();
         if let Some(member) = state.members.get_mut(&id) {
             (member.memory, member.sessions) = (bytes, sessions);
         }
-        let others = state.share_memory().into_iter().filter(|(of, _)| *of != id).collect::<Vec<_>>();
+        let others = state.share_memory().into_iter().filter(|(of, _)| *of != id).collect();
         drop(state);
-        let members: BTreeSet<MemberId> = others.iter().map(|(of, _)| *of).collect();
-        others.into_iter().for_each(|(_, session)| session.make_room());
+        self.make_room(others);
+    }
+
+    /// Gives the sessions what the rest of a process of this size leaves of the limit.
+    pub(super) fn fit_into_process(&self, resident: u64) -> MemoryUse {
+        let mut state = self.lock();
+        let sessions = state.members.values().flat_map(|member| &member.sessions).filter_map(Weak::upgrade);
+        state.overhead = resident.saturating_sub(sessions.map(|session| session.meter.bytes()).sum());
+        let over = state.share_memory();
+        let used = state.memory_use();
+        drop(state);
+        self.make_room(over);
+        used
+    }
+
+    fn make_room(&self, over: Vec<(MemberId, Arc<Session>)>) {
+        let members: BTreeSet<MemberId> = over.iter().map(|(of, _)| *of).collect();
+        over.into_iter().for_each(|(_, session)| session.make_room());
         members.into_iter().for_each(|member| self.follow_evictions(member));
     }
 
@@ -281,11 +296,6 @@ impl State {
         self.members.get_mut(&id).map(|member| &mut member.waiting)
     }
 
-    /// Ends the rests that are over, and returns the time until the next one is.
-    fn end_rests(&mut self) -> Option<Duration> {
-        self.members.values_mut().filter_map(|member| member.waiting.pace.as_mut()?.rest(Instant::now())).min()
-    }
-
     /// Adds a waiting task.
     pub(crate) fn push(&mut self, id: MemberId, task: Task) {
         if let Some(waiting) = self.waiting(id) {
@@ -319,6 +329,8 @@ impl State {
             Phase::NewCheck
         } else if self.is_searching_edit() {
             Phase::AfterEdit
+        } else if self.members.values().any(|member| member.waiting.awaits_minimum_search()) {
+            Phase::MinimumSearch
         } else {
             Phase::Later
         }
@@ -366,19 +378,28 @@ impl State {
         waiting.refund(ticket.most - spent.transactions, spent.gas);
         waiting.advance_awaited();
         if let Some(pace) = &mut waiting.pace {
-            pace.count(spent.took, spent.has_discovered, self.threads, Instant::now());
+            pace.count(lane, spent.took, spent.has_discovered);
         }
     }
 
-    /// Sets the memory bound of every session, and returns the sessions that are over it.
+    fn memory_use(&self) -> MemoryUse {
+        MemoryUse {
+            limit: self.members.values().map(|member| member.memory).max().unwrap_or(0),
+            overhead: self.overhead,
+        }
+    }
+
+    /// Sets the memory bound of every session, and returns the sessions that are over it. Each campaign with sessions gets an
+    /// equal part.
     fn share_memory(&mut self) -> Vec<(MemberId, Arc<Session>)> {
         self.members.values_mut().for_each(|member| member.sessions.retain(|session| session.strong_count() > 0));
-        let most = self.members.values().map(|member| member.memory).max().unwrap_or(0);
         let count = self.members.values().filter(|member| !member.sessions.is_empty()).count().max(1) as u64;
+        let part = self.memory_use().room() / count;
         let mut over = Vec::new();
-        for (id, member) in &self.members {
-            let bytes = most / count / member.sessions.len().max(1) as u64;
-            for session in member.sessions.iter().filter_map(Weak::upgrade) {
+        for (id, member) in &mut self.members {
+            let sessions = Vec::from_iter(member.sessions.iter().filter_map(Weak::upgrade));
+            let ranks = Vec::from_iter(sessions.iter().map(|session| member.waiting.focus.of(session)));
+            for (session, bytes) in sessions.into_iter().zip(divide(part, &ranks)) {
                 session.meter.set_bound(bytes);
                 if session.meter.is_over() {
                     over.push((*id, session));

@@ -3,7 +3,10 @@
 use bellwether_fuzzer::Session;
 use bellwether_source::compile::Build;
 use bellwether_world::harness::Harness;
-use std::{path::PathBuf, sync::Arc};
+use std::{
+    path::PathBuf,
+    sync::{Arc, Weak},
+};
 
 /// The files that the user works on. By default there are none, and all contracts have the same rank.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -49,7 +52,7 @@ impl Focus {
 #[derive(Debug, Default)]
 pub(crate) struct Ranks {
     focus: Focus,
-    by_build: Vec<(Arc<Build>, Vec<Rank>)>,
+    by_build: Vec<(Weak<Build>, Vec<Rank>)>,
 }
 
 /// The maximum number of builds whose ranks are cached. Contracts in files that fail to compile stay on older builds.
@@ -76,10 +79,10 @@ impl Ranks {
     }
 
     fn of_subject(&mut self, harness: &Harness) -> Rank {
-        let known = self.by_build.iter().position(|(build, _)| Arc::ptr_eq(build, &harness.build));
+        let known = self.by_build.iter().position(|(build, _)| build.as_ptr() == Arc::as_ptr(&harness.build));
         let at = known.unwrap_or_else(|| {
             self.by_build.truncate(MAX_BUILDS - 1);
-            self.by_build.insert(0, (harness.build.clone(), self.focus.ranks(&harness.build)));
+            self.by_build.insert(0, (Arc::downgrade(&harness.build), self.focus.ranks(&harness.build)));
             0
         });
         self.by_build[at].1[harness.compiled().source.0 as usize]

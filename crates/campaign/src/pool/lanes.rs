@@ -43,6 +43,8 @@ pub(super) enum Phase {
     NewCheck,
     /// The verdict on an edit.
     AfterEdit,
+    /// A first search of each production contract.
+    MinimumSearch,
     /// Nothing in particular.
     Later,
     /// The behaviour diff alone.
@@ -78,7 +80,8 @@ impl Lane {
         match phase {
             Phase::NewCheck => new_check,
             Phase::AfterEdit => after_edit,
-            Phase::Later => later,
+            Phase::MinimumSearch if self == Self::Tests => after_edit,
+            Phase::MinimumSearch | Phase::Later => later,
             Phase::Comparing => comparing,
         }
     }

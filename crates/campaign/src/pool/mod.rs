@@ -8,6 +8,7 @@ pub(super) mod focus;
 mod foreground;
 mod lanes;
 mod membership;
+mod memory;
 mod model;
 mod pace;
 pub(super) mod queue;
@@ -18,6 +19,7 @@ mod usage;
 mod waiting;
 mod worker;
 
+pub use memory::MemoryUse;
 pub use model::Pool;
 pub use usage::Usage;
 pub use worker::yield_to_others;

@@ -5,6 +5,7 @@
 use super::{
     dispatcher::{Dispatcher, State},
     membership::MemberId,
+    memory::MemoryUse,
     worker::Worker,
 };
 use parking_lot::Mutex;
@@ -34,6 +35,12 @@ impl Pool {
     /// The number of threads that campaigns ask for.
     pub fn workers(&self) -> usize {
         self.dispatcher.lock().wanted()
+    }
+
+    /// Counts the whole process against the memory limit, given its resident bytes. Without this, only the corpora count, which
+    /// keeps a search repeatable.
+    pub fn fit_into_process(&self, resident: u64) -> MemoryUse {
+        self.dispatcher.fit_into_process(resident)
     }
 
     /// Sets the number of threads that a campaign asks for, and starts those that are missing.

@@ -1,67 +1,75 @@
-//! A [`Pace`] lets the search of an editor's campaign taper off. A build grants working time, each slice spends some, and new
-//! coverage or a finding earns a little back. As the credit runs low, slices alternate with ever longer rests, so the use of the
-//! CPU decays exponentially until the campaign is quiet. Tests without a verdict and shrinking never rest.
+//! A [`Pace`] keeps an editor's campaign light. After a build, the search sprints until it has found nothing new for a while.
+//! It then rests, and goes on in short bursts. All work is paid from a credit of CPU time that refills slowly, which bounds the
+//! cost of a day's saves.
 
+use super::lanes::Lane;
 use std::time::{Duration, Instant};
 
-/// The time at full speed, in time constants of the decay. Heuristic, as are the following.
-const FULL_SPEED: f64 = 6.0;
-/// The credit that a slice with a discovery earns.
-const REWARD: f64 = 1.0 / 64.0;
-/// Discoveries raise the credit at most to this, so that the many easy ones after a build do not postpone the decay.
-const MOST_EARNED: f64 = 1.5;
-/// The credit for work from outside: another machine's sequences, or a baseline to compare with.
-const NEW_WORK: f64 = 0.5;
-/// The credit at which the search stops. The decay takes three time constants to get there.
-const EXHAUSTED: f64 = 0.05;
-/// The longest rest, in time constants.
-const LONGEST_REST: f64 = 0.25;
+/// The most credit, in plateaus. Heuristic, as are the following.
+const MOST_CREDIT: u32 = 12;
+/// The credit grows by one second in this many.
+const REFILL: u32 = 10;
+/// A plateau is as long as this many bursts.
+const BURSTS: u32 = 5;
+
+/// How a task depends on the pace.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Need {
+    /// The user waits for it, so it never rests.
+    Urgent,
+    /// A verdict waits for it, so it runs while there is credit.
+    Due,
+    /// It also rests at a plateau.
+    Open,
+}
 
 #[derive(Debug)]
 pub(super) struct Pace {
-    /// How long the search runs at full speed after a build.
-    pub(super) full_speed: Duration,
-    /// The working time left, in time constants. Below 1, it is also the share of the time that is spent working.
-    credit: f64,
-    rests_until: Option<Instant>,
+    /// The CPU time without a discovery that ends a sprint.
+    pub(super) plateau: Duration,
+    until_plateau: Duration,
+    credit: Duration,
+    refilled_at: Instant,
 }
 
 impl Pace {
-    /// The pace right after a build.
-    pub(super) fn new(full_speed: Duration) -> Self {
-        Self { full_speed, credit: FULL_SPEED + 1.0, rests_until: None }
+    pub(super) fn new(plateau: Duration, now: Instant) -> Self {
+        Self { plateau, until_plateau: plateau, credit: plateau * MOST_CREDIT, refilled_at: now }
     }
 
-    /// Grants time for work that arrived between builds.
-    pub(super) fn resume(&mut self) {
-        self.credit = self.credit.max(NEW_WORK);
+    /// Starts a sprint, for a new build or other new work.
+    pub(super) fn sprint(&mut self, now: Instant) {
+        self.burst(now);
+        self.until_plateau = self.plateau;
     }
 
-    /// Counts a slice that has just ended on one of `threads` threads.
-    pub(super) fn count(&mut self, took: Duration, has_discovered: bool, threads: usize, now: Instant) {
-        let (constant, threads) = (self.full_speed.div_f64(FULL_SPEED), threads.max(1) as f64);
-        let work = took.div_duration_f64(constant) / threads;
-        let reward = if has_discovered && self.credit < MOST_EARNED { REWARD / threads } else { 0.0 };
-        self.credit = (self.credit + reward - work).max(0.0);
-        self.rests_until = (self.credit < 1.0 && !self.is_exhausted()).then(|| {
-            let left = self.rest(now).unwrap_or_default().div_duration_f64(constant);
-            now + constant.mul_f64((left + work * (1.0 / self.credit - 1.0)).min(LONGEST_REST))
-        });
+    /// Lets the search go on for a moment.
+    pub(super) fn burst(&mut self, now: Instant) {
+        let earned = now.saturating_duration_since(std::mem::replace(&mut self.refilled_at, now)) / REFILL;
+        self.credit = (self.credit + earned).min(self.plateau * MOST_CREDIT);
+        self.keep_going();
     }
 
-    /// Whether the search has stopped.
-    pub(super) fn is_exhausted(&self) -> bool {
-        self.credit <= EXHAUSTED
+    fn keep_going(&mut self) {
+        self.credit = self.credit.max(self.plateau / BURSTS);
+        self.until_plateau = self.until_plateau.max(self.plateau / BURSTS);
     }
 
-    pub(super) fn is_resting(&self) -> bool {
-        self.rests_until.is_some()
+    /// Counts a slice that has ended. Nothing rests while an edit is being searched.
+    pub(super) fn count(&mut self, lane: Lane, took: Duration, has_discovered: bool) {
+        self.credit = self.credit.saturating_sub(took);
+        self.until_plateau = if has_discovered { self.plateau } else { self.until_plateau.saturating_sub(took) };
+        if lane == Lane::Edit {
+            self.keep_going();
+        }
     }
 
-    /// The time left of the current rest. Ends a rest that is over.
-    pub(super) fn rest(&mut self, now: Instant) -> Option<Duration> {
-        self.rests_until = self.rests_until.filter(|end| *end > now);
-        self.rests_until.map(|end| end - now)
+    pub(super) fn admits(&self, need: Need) -> bool {
+        match need {
+            Need::Urgent => true,
+            Need::Due => !self.credit.is_zero(),
+            Need::Open => !self.credit.is_zero() && !self.until_plateau.is_zero(),
+        }
     }
 }
 
@@ -70,51 +78,49 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    /// The seconds of work in each 20 s until the search stops, for at most ten minutes. Every `nth` slice makes a discovery.
-    fn simulate(slice: Duration, nth: u32, threads: usize) -> Vec<f64> {
-        let (mut pace, started) = (Pace::new(Duration::from_secs(120)), Instant::now());
-        let (mut now, mut slices, mut work) = (started, 0, Vec::new());
-        while !pace.is_exhausted() && work.len() < 30 {
-            work.resize((now - started).as_secs() as usize / 20 + 1, 0.0);
-            *work.last_mut().unwrap() += slice.as_secs_f64();
-            now += slice;
-            for _ in 0..threads {
-                slices += 1;
-                pace.count(slice, slices % nth == 0, threads, now);
-            }
-            now += pace.rest(now).unwrap_or_default();
+    const SLICE: Duration = Duration::from_millis(100);
+    const PLATEAU: Duration = Duration::from_secs(5);
+
+    /// The seconds of work until a task rests. The first `discoveries` slices find something.
+    fn run(pace: &mut Pace, need: Need, discoveries: u32) -> f64 {
+        let mut slices = 0;
+        while pace.admits(need) {
+            slices += 1;
+            pace.count(Lane::Rest, SLICE, slices <= discoveries);
         }
-        work
+        (SLICE * slices).as_secs_f64()
     }
 
     #[test]
-    fn effort_decays_after_two_minutes_without_discoveries() {
-        let work = simulate(Duration::from_millis(10), u32::MAX, 1);
-        assert_eq!(Vec::from_iter(work.iter().map(|it| it.round() as u32)), [20, 20, 20, 20, 20, 20, 13, 5, 2, 0]);
+    fn a_sprint_ends_at_its_plateau_and_a_burst_is_short() {
+        let now = Instant::now();
+        let mut pace = Pace::new(PLATEAU, now);
+        assert_eq!(run(&mut pace, Need::Open, 30), 8.0);
+        pace.burst(now);
+        assert_eq!(run(&mut pace, Need::Open, 0), 1.0);
+        assert_eq!(run(&mut pace, Need::Due, 0), 51.0);
+        assert!(pace.admits(Need::Urgent));
     }
 
     #[test]
-    fn frequent_discoveries_keep_the_search_at_full_speed() {
-        let work = simulate(Duration::from_millis(10), 20, 1);
-        assert!(work.len() == 30 && work[28] > 19.9, "{work:?}");
-    }
-
-    #[test]
-    fn new_work_resumes_a_search_that_has_stopped() {
-        let mut pace = Pace::new(Duration::from_secs(1));
-        pace.count(Duration::from_secs(9), false, 1, Instant::now());
-        assert!(pace.is_exhausted() && !pace.is_resting());
-        pace.resume();
-        assert!(!pace.is_exhausted());
+    fn nothing_rests_while_an_edit_is_searched() {
+        let mut pace = Pace::new(PLATEAU, Instant::now());
+        pace.count(Lane::Edit, Duration::from_secs(100), false);
+        assert_eq!(run(&mut pace, Need::Open, 0), 1.0);
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig::with_cases(32))]
-
         #[test]
-        fn a_discovery_a_second_ends_within_five_minutes(millis in 10..2_000_u32, threads in 1..16_usize) {
-            let work = simulate(Duration::from_millis(millis.into()), 1_000_u32.div_ceil(millis), threads);
-            prop_assert!((7..15).contains(&work.len()), "{work:?}");
+        fn endless_discoveries_take_a_tenth_of_the_time(pauses in prop::collection::vec(10..600_u64, 1..30)) {
+            let mut now = Instant::now();
+            let mut pace = Pace::new(PLATEAU, now);
+            let mut work = 0.0;
+            for pause in &pauses {
+                now += Duration::from_secs(*pause);
+                pace.sprint(now);
+                work += run(&mut pace, Need::Open, u32::MAX);
+            }
+            prop_assert!(work <= 60.1 + pauses.iter().sum::<u64>() as f64 / 10.0, "{work}");
         }
     }
 }

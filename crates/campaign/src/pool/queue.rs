@@ -17,7 +17,7 @@ use bellwether_fuzzer::{EventSink, Session, work::TYPICAL_SLICE};
 use std::{
     path::PathBuf,
     sync::{Arc, Weak, atomic::Ordering},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 /// The work that planning is charged in advance, so that it waits for an early task's first slices. Heuristic.
@@ -145,7 +145,7 @@ impl Queue {
             return;
         }
         waiting.quiet = false;
-        waiting.resume();
+        waiting.resume(Pace::sprint);
         tasks.into_iter().for_each(|task| state.push(self.membership.id, task));
         drop(state);
         self.dispatcher.notify();
@@ -156,12 +156,12 @@ impl Queue {
         self.change(|waiting| waiting.expects_more = expects);
     }
 
-    /// Sets the time after a build from which the search tapers off.
-    pub(crate) fn taper_after(&self, full_speed: Option<Duration>) {
+    /// Sets the CPU time without a discovery after which the search rests.
+    pub(crate) fn rest_after(&self, plateau: Option<Duration>) {
         self.change(|waiting| {
-            if waiting.pace.as_ref().map(|pace| pace.full_speed) != full_speed {
-                waiting.resume();
-                waiting.pace = full_speed.map(Pace::new);
+            if waiting.pace.as_ref().map(|pace| pace.plateau) != plateau {
+                waiting.pace = plateau.map(|plateau| Pace::new(plateau, Instant::now()));
+                waiting.resume(Pace::sprint);
             }
         });
     }
@@ -185,9 +185,13 @@ impl Queue {
         self.dispatcher.wait_while(limit, |state| state.waiting(self.membership.id).is_some_and(|it| !it.quiet))
     }
 
-    /// Continues a search that has tapered off.
+    /// Starts another sprint.
     pub(crate) fn resume(&self) {
-        self.change(Waiting::resume);
+        self.change(|waiting| waiting.resume(Pace::sprint));
+    }
+
+    pub(crate) fn trickle(&self) {
+        self.change(|waiting| waiting.resume(Pace::burst));
     }
 
     /// The path of the open file.

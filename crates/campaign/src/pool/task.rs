@@ -1,6 +1,7 @@
 //! A [`Task`] is a unit of work for the workers of a pool: a fuzzer, or the shrinking of a session's findings. Between slices
 //! it waits in the [`Queue`](super::queue::Queue) of its campaign. It moves to the next build if its session does.
 
+use super::pace::Need;
 use super::{differ::Differ, fair_queue::Urgency, focus::Rank, lanes::Lane};
 use bellwether_evm::evm::Executor;
 use bellwether_fork::{budget::QUICK_BLOCKS, panics::Activity};
@@ -29,6 +30,9 @@ const LAST_RUNS: u64 = SECOND;
 /// Transactions by which a slice may run over to finish the step that has begun. Heuristic.
 pub(super) const OVERTIME: u64 = 512;
 
+/// The urgency of a contract that has not had its minimum search. It goes before the other tasks of [`Lane::Rest`].
+pub(super) const MINIMUM_SEARCH: Urgency = (Priority::Search, Rank::Rest);
+
 /// The kinds of work.
 pub(crate) enum Work {
     Fuzz(Box<Fuzzer>),
@@ -45,6 +49,8 @@ pub(crate) struct Task {
     pub(crate) rank: Cell<Option<(u64, Rank)>>,
     /// The priority of its next slice.
     pub(super) priority: Priority,
+    /// How its next slice depends on the pace.
+    pub(super) need: Need,
     /// The work that its last slice was charged.
     pub(super) last_work: u64,
     /// Whether the last slice was too long to run nested in another slice, so that the task needs a free thread.
@@ -81,7 +87,16 @@ impl Spent {
 impl Task {
     fn new(work: Work, index: usize, generation: u64) -> Self {
         let priority = if let Work::Fuzz(fuzzer) = &work { fuzzer.priority() } else { Priority::Search };
-        Self { work, priority, index, generation, rank: Cell::new(None), last_work: 0, needs_thread: false }
+        Self {
+            work,
+            priority,
+            need: Need::Urgent,
+            index,
+            generation,
+            rank: Cell::new(None),
+            last_work: 0,
+            needs_thread: false,
+        }
     }
 
     pub(super) fn fuzz(fuzzer: Fuzzer, index: usize, generation: u64) -> Self {
@@ -125,6 +140,17 @@ impl Task {
         self.priority == Priority::Search && self.fuzzes()
     }
 
+    /// How a slice in this lane depends on the pace.
+    pub(super) fn need_in(&self, lane: Lane) -> Need {
+        if matches!(lane, Lane::First | Lane::Edit) || !self.fuzzes() || self.priority < Priority::FuzzRuns {
+            Need::Urgent
+        } else if !self.searches() || self.lacks_minimum_search() || self.session().has_unconfirmed_states() {
+            Need::Due
+        } else {
+            Need::Open
+        }
+    }
+
     /// Whether more fuzzers of its session would be of use.
     pub(super) fn may_have_twin(&self) -> bool {
         matches!(self.work, Work::Fuzz(_)) && self.priority >= Priority::Corpus && self.priority != Priority::OtherTests
@@ -149,9 +175,14 @@ impl Task {
             (_, Priority::Corpus) => (Lane::First, (self.priority, rank)),
             (_, Priority::Search) if rank == Rank::OpenFile => (Lane::OpenFile, unranked),
             (_, Priority::Search) if rank == Rank::Changed => (Lane::Changed, unranked),
-            (_, Priority::Search) => (Lane::Rest, unranked),
+            (_, Priority::Search) if self.lacks_minimum_search() => (Lane::Rest, MINIMUM_SEARCH),
+            (_, Priority::Search) => (Lane::Rest, (Priority::Search, Rank::Support)),
             _ => (Lane::Tests, (self.priority, rank)),
         }
+    }
+
+    pub(super) fn lacks_minimum_search(&self) -> bool {
+        matches!(&self.work, Work::Fuzz(fuzzer) if fuzzer.lacks_minimum_search())
     }
 
     /// Whether it is to shrink a finding that the user waits for.
@@ -174,6 +205,7 @@ impl Task {
             Work::Fuzz(_) if lane == Lane::Edit => self.session().rounds_for_edit(),
             // Recorded tests are few, and the contracts with expensive fixtures need them most.
             Work::Fuzz(fuzzer) if fuzzer.has_recorded_tests() || self.priority < Priority::Search => 1,
+            Work::Fuzz(fuzzer) if fuzzer.lacks_minimum_search() => 1,
             Work::Fuzz(fuzzer) if rank == Rank::Support => SUPPORT_ROUNDS * fuzzer.rounds(),
             Work::Fuzz(fuzzer) => fuzzer.rounds(),
             Work::Shrink(_) => 1,

@@ -7,10 +7,11 @@ use super::{
     lanes::{Lane, PerLane},
     pace::Pace,
     round::Round,
-    task::{OVERTIME, SLICE, Task, Work},
+    task::{MINIMUM_SEARCH, OVERTIME, SLICE, Task, Work},
     usage::Usage,
 };
-use bellwether_fuzzer::work::TYPICAL_SLICE;
+use bellwether_fuzzer::{session::priority::Priority, work::TYPICAL_SLICE};
+use std::time::Instant;
 
 /// Gas that shrinking may take after the budget is spent or the campaign is ended: a few hundred thousand transactions.
 /// Findings that are not shrunk by then keep their sequence. Heuristic.
@@ -62,15 +63,16 @@ impl Waiting {
         rank
     }
 
-    pub(super) fn push(&mut self, task: Task) {
+    pub(super) fn push(&mut self, mut task: Task) {
         let rank = self.rank(&task);
         let (lane, urgency) = task.place(rank);
+        task.need = task.need_in(lane);
         let mut rounds = task.rounds(lane, rank);
         let is_plain_search = matches!(lane, Lane::OpenFile | Lane::Changed | Lane::Rest);
         if is_plain_search && matches!(&task.work, Work::Fuzz(fuzzer) if !fuzzer.has_recorded_tests()) {
             let weighed = self.effort.rounds(task.session(), rounds);
             // A contract of the open file is never held back, but may be the measure of the others.
-            rounds = if lane == Lane::OpenFile { rounds } else { weighed };
+            rounds = if lane == Lane::OpenFile || task.lacks_minimum_search() { rounds } else { weighed };
         }
         // A first slice deploys a world, so those of remote worlds would hold up the search of an edit.
         let work = if lane == Lane::Edit && task.last_work == 0 { TYPICAL_SLICE } else { task.last_work };
@@ -104,15 +106,18 @@ impl Waiting {
     /// Returns to full effort, for a new build.
     pub(super) fn restart(&mut self) {
         self.effort = Effort::default();
-        self.pace = self.pace.as_ref().map(|pace| Pace::new(pace.full_speed));
+        self.pace.iter_mut().for_each(|pace| pace.sprint(Instant::now()));
     }
 
-    /// Continues a search that has tapered off, for work that arrived between builds.
-    pub(super) fn resume(&mut self) {
-        if let Some(pace) = &mut self.pace {
-            self.quiet &= !pace.is_exhausted();
-            pace.resume();
-        }
+    /// Wakes a resting search with `wake`.
+    pub(super) fn resume(&mut self, wake: fn(&mut Pace, Instant)) {
+        self.pace.iter_mut().for_each(|pace| wake(pace, Instant::now()));
+        self.quiet &= !self.has_work();
+    }
+
+    /// Whether some task waits, and does not rest.
+    fn has_work(&self) -> bool {
+        Lane::ALL.into_iter().any(|lane| self.left(lane, |_| true).is_some())
     }
 
     /// Whether fuzzing is over, so that only shrinking continues.
@@ -135,18 +140,25 @@ impl Waiting {
         !self.paused && self.left(Lane::Edit, |task| task.session().has_open_check()).is_some()
     }
 
+    /// Whether a contract waits for its minimum search, and the tests only for more runs.
+    pub(super) fn awaits_minimum_search(&self) -> bool {
+        let urgency = |lane: Lane| self.next(lane, true).map(|turn| turn.urgency);
+        urgency(Lane::Rest) == Some(MINIMUM_SEARCH)
+            && urgency(Lane::Tests).is_some_and(|(priority, _)| priority == Priority::FuzzRuns)
+    }
+
     fn next_that(&self, lane: Lane, fits: impl Fn(&Task) -> bool) -> Option<Turn> {
         if self.paused || self.is_held {
             return None;
         }
-        let is_resting = self.pace.as_ref().is_some_and(Pace::is_resting);
-        self.left(lane, |task| fits(task) && !(is_resting && task.searches()))
+        self.left(lane, fits)
     }
 
     fn left(&self, lane: Lane, fits: impl Fn(&Task) -> bool) -> Option<Turn> {
-        let (tasks, is_exhausted) = (&self.lanes[lane as usize], self.pace.as_ref().is_some_and(Pace::is_exhausted));
+        let tasks = &self.lanes[lane as usize];
+        let is_awake = |task: &Task| self.pace.as_ref().is_none_or(|pace| pace.admits(task.need));
         match self.is_spent() {
-            false => tasks.first(|task| fits(task) && self.is_in_round(task) && !(is_exhausted && task.searches())),
+            false => tasks.first(|task| fits(task) && self.is_in_round(task) && is_awake(task)),
             true => tasks.first(|task| fits(task) && !task.fuzzes()).filter(|_| self.last_gas > 0),
         }
     }
@@ -186,7 +198,7 @@ impl Waiting {
 
     /// Whether the campaign has just run out of work. True once each time that it goes idle.
     pub(super) fn becomes_idle(&mut self) -> bool {
-        let done = self.running == 0 && Lane::ALL.into_iter().all(|lane| self.left(lane, |_| true).is_none());
+        let done = self.running == 0 && !self.has_work();
         let becomes_idle = done && !self.quiet && !self.rebasing && !self.expects_more;
         self.quiet |= becomes_idle;
         becomes_idle

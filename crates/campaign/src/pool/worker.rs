@@ -164,7 +164,7 @@ fn run_slice(dispatcher: &Arc<Dispatcher>, executors: &mut Executors, slice: Sli
         (spent, if has_twin { task::fuzzer(&session) } else { None })
     });
     let (task, twin, spent) = match ran {
-        Ok((spent, twin)) => (Some(task).filter(|_| !spent.done), twin, spent),
+        Ok((spent, twin)) => ((!spent.done).then_some(task), twin, spent),
         Err(error) => {
             *executors = Executors::default();
             (replace(&membership, task, &error), None, Spent::lost(ticket.most))
@@ -207,7 +207,7 @@ fn replace(membership: &Membership, task: Task, error: &InternalError) -> Option
             format!("fuzzer {}, sequence {calls}", task.index)
         }
         Work::Shrink(_) => "shrinking a finding".to_owned(),
-        Work::Diff(_) => "comparing with the baseline".to_owned(),
+        Work::Diff(_) => "comparing with the base".to_owned(),
     };
     let panics = session.count_panic();
     let follows =

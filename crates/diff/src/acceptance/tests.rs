@@ -70,7 +70,7 @@ fn a_comment_without_a_name_covers_the_edit_that_adds_it() {
     // The same words are new above another function, whether the first comment stays or not.
     for text in [&first, SOURCE] {
         let live = between(&first, &above(text, "modifier guarded")).live;
-        assert!(matches!(&live[..], [only] if only.declaration.as_deref() == Some("guarded")), "{live:?}");
+        std::assert_matches!(&live[..], [only] if only.declaration.as_deref() == Some("guarded"));
     }
 }
 

@@ -8,6 +8,7 @@
 
 use super::{
     instruction::Instruction,
+    packed_store::masks_of_old_words,
     program::{Program, ProgramId, Stage},
 };
 use alloy_primitives::U256;
@@ -15,6 +16,7 @@ use bellwether_source::compile::{Build, IntegerType, Jump, Operation, OperationK
 use revm::bytecode::opcode;
 use semver::Version;
 use std::{
+    cell::LazyCell,
     collections::{BTreeMap, BTreeSet, HashMap},
     sync::Arc,
 };
@@ -202,12 +204,13 @@ fn direct_sites(program: &Program, operations: [&Operations<'_>; 2]) -> Found {
     let mut found = Found::new();
     for block in &program.blocks {
         let mut narrow: HashMap<Span, usize> = HashMap::new();
+        let slot_masks = LazyCell::new(|| masks_of_old_words(program, block));
         for index in block.instructions.start as usize..block.instructions.end as usize {
             let instruction = &program.instructions[index];
             let Some((source, span)) = program.range(instruction.pc) else { continue };
             let mut there = operations.iter().filter_map(|operations| operations.get(&(source, span)));
             let computed = there.find(|operation| computes(instruction, operation.kind, operation.ty));
-            let Some(operation) = computed else { continue };
+            let Some(operation) = computed.filter(|_| !slot_masks.contains(&index)) else { continue };
             // The masks and shifts of a packed store share the location. Arithmetic precedes them, while a cast is
             // truncated after the slot is cleared. A value stored to memory is truncated twice in a row.
             let known = if operation.ty.bits < 256 { narrow.insert(span, index) } else { None };

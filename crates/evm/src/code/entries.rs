@@ -37,6 +37,7 @@ impl Entries {
         let own = annotations.all.values().filter(|it| sources.contains(&it.source));
         let read_only_storage = own.clone().all(|it| match (&it.written.kind, it.written.anchor) {
             (Kind::Invariant(condition), _) => !condition.any(&reads_more_than_storage),
+            (Kind::Ghost { .. }, _) => false,
             (Kind::IfSucceeds(_) | Kind::Outcome(..) | Kind::Require(_) | Kind::Try(_), at) => {
                 it.written.member.is_some()
                     || build.source(it.source).semantics.function_at(Span::new(at, at + 1)).is_some()

@@ -108,16 +108,13 @@ mod tests {
         let mut build = Build::default();
         build.failed.extend(failed.iter().map(|name| (*name).to_owned()));
         for (at, (name, code)) in (0..).zip(contracts) {
-            let (text, path) = ("".into(), format!("/{name}").into());
-            let (lines, semantics) = (LineIndex::new(""), Arc::default());
-            let (name_, imports) = ((*name).to_owned(), Vec::new());
             build.sources.push(Arc::new(Source {
-                path,
-                name: name_,
-                text,
-                lines,
-                imports,
-                semantics,
+                path: format!("/{name}").into(),
+                name: (*name).to_owned(),
+                text: "".into(),
+                lines: LineIndex::new(""),
+                imports: Vec::new(),
+                semantics: Arc::default(),
                 foreign: false,
                 is_test: false,
             }));
@@ -158,7 +155,7 @@ mod tests {
     fn an_analysis_is_kept_until_a_source_of_its_program_changes() {
         let mut build = build(&[("A", 1), ("B", 2)], &[]);
         let element = SourceElement { source: Some(SourceId(0)), span: Span::default(), jump: Jump::Regular };
-        Arc::get_mut(&mut build.contracts[0]).unwrap().runtime.map.push(element);
+        Arc::get_mut(&mut build.contracts[0]).unwrap().runtime.map = [element].into_iter().collect();
         let mut numbering = Numbering::default();
         let mut analysis = |build: &Build, result: u8| {
             let programs = numbering.programs(build);

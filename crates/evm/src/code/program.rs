@@ -2,26 +2,20 @@
 //! locations.
 
 use super::{
-    block::{self, Block, BlockId, Exit},
-    condition::Conditions,
-    instruction::{self, Instruction, disassemble},
+    block::{Block, BlockId, Exit},
+    disassembly::Disassembly,
+    instruction::Instruction,
     memo::Memo,
 };
-use alloy_primitives::{Bytes, U256, keccak256};
-use bellwether_source::compile::{Bytecode, ContractId, Jump, Link, SourceElement, SourceId};
+use alloy_primitives::U256;
+use bellwether_source::compile::{Bytecode, ContractId, Jump, Link, SourceElement, SourceId, SourceMap};
 use revm::bytecode::opcode;
 use std::{
     any::{Any, TypeId},
     collections::{BTreeMap, BTreeSet},
+    ops::Deref,
     sync::{Arc, OnceLock},
 };
-
-/// Sentinel for a missing index.
-const NONE: u32 = u32::MAX;
-
-/// Trailing data longer than this is not disassembled. A test contract can embed megabytes of other contracts' code,
-/// and each decoded byte costs about 25 bytes of tables.
-const MAX_DATA_READ: usize = 32 << 10;
 
 /// Identifies a program. A contract keeps the ids of its programs from build to build (see [`Numbering`](super::Numbering)).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -43,23 +37,11 @@ pub struct Program {
     pub contract: ContractId,
     /// Creation code or deployed code.
     pub stage: Stage,
-    /// The bytes, as compiled.
-    pub code: Bytes,
-    /// The instructions, in order. Large trailing data is omitted.
-    pub instructions: Vec<Instruction>,
-    /// The basic blocks, in order.
-    pub blocks: Vec<Block>,
-    /// The conditions that its JUMPIs test.
-    pub conditions: Conditions,
-    /// The pcs of the comparisons that feed branch conditions, in order. A `site` is an index into this list.
-    pub sites: Vec<u32>,
+    disassembly: Arc<Disassembly>,
     pub(super) links: Vec<Link>,
-    elements: Vec<SourceElement>,
-    instruction_at: Vec<u32>,
-    block_at: Vec<u32>,
+    map: SourceMap,
     constants: OnceLock<BTreeSet<U256>>,
     sources: OnceLock<BTreeSet<SourceId>>,
-    hash: OnceLock<u64>,
     opcodes: OnceLock<U256>,
     failing_functions: Memo<[u8; 4], bool>,
     pub(super) written_jumps: OnceLock<Vec<u32>>,
@@ -70,41 +52,26 @@ pub struct Program {
     analyses: Memo<TypeId, Arc<dyn Any + Send + Sync>>,
 }
 
+impl Deref for Program {
+    type Target = Disassembly;
+
+    #[inline]
+    fn deref(&self) -> &Disassembly {
+        &self.disassembly
+    }
+}
+
 impl Program {
     /// Reads the code of `contract`.
     pub fn new(contract: ContractId, stage: Stage, bytecode: &Bytecode) -> Self {
-        let code = bytecode.code.clone();
-        let length = length_to_read(bytecode);
-        let instructions = disassemble(&code[..length]);
-        let blocks = block::cut(&instructions);
-        let conditions = Conditions::read(&code, &instructions, &blocks);
-        let sites = conditions.sites();
-        let mut instruction_at = vec![NONE; length];
-        for (index, instruction) in instructions.iter().enumerate() {
-            instruction_at[instruction.pc as usize] = index as u32;
-        }
-        let mut block_at = vec![NONE; length];
-        for (index, block) in blocks.iter().enumerate() {
-            for instruction in &instructions[block.instructions.start as usize..block.instructions.end as usize] {
-                block_at[instruction.pc as usize] = index as u32;
-            }
-        }
-        let elements = bytecode.map.clone();
         Self {
             contract,
             stage,
-            code,
-            instructions,
-            blocks,
-            conditions,
-            sites: sites.into_iter().collect(),
+            disassembly: Disassembly::of(bytecode),
             links: bytecode.links.clone(),
-            elements,
-            instruction_at,
-            block_at,
+            map: bytecode.map.clone(),
             constants: OnceLock::new(),
             sources: OnceLock::new(),
-            hash: OnceLock::new(),
             opcodes: OnceLock::new(),
             failing_functions: Memo::default(),
             written_jumps: OnceLock::new(),
@@ -124,28 +91,17 @@ impl Program {
 
     /// The sources that its instructions map to.
     pub(super) fn sources(&self) -> &BTreeSet<SourceId> {
-        self.sources.get_or_init(|| {
-            self.elements.chunk_by(|one, next| one.source == next.source).filter_map(|run| run[0].source).collect()
-        })
-    }
-
-    /// The number of bytes that were read as instructions.
-    pub(crate) fn read_length(&self) -> usize {
-        self.instruction_at.len()
+        self.sources.get_or_init(|| self.map.elements().filter_map(|element| element.source).collect())
     }
 
     /// The first eight bytes of the Keccak-256 of the compiled code. It identifies the program across processes.
     pub fn hash(&self) -> u64 {
-        *self.hash.get_or_init(|| {
-            let first: U256 = U256::from_be_bytes(keccak256(&self.code).0) >> 192;
-            first.saturating_to()
-        })
+        (U256::from_be_bytes(self.code_hash.0) >> 192_usize).saturating_to()
     }
 
     /// The source range of the instruction at `pc`.
     pub fn element(&self, pc: u32) -> Option<&SourceElement> {
-        let index = self.instruction_at.get(pc as usize).copied().filter(|index| *index != NONE)?;
-        self.elements.get(index as usize)
+        self.map.get(self.index_of(pc)?)
     }
 
     /// Whether the source contains the instruction at `pc`: false in the dispatcher and in code that the compiler adds.
@@ -167,12 +123,6 @@ impl Program {
     /// Whether a function may fail in every call. Caches the analysis `compute` for all builds that share the program.
     pub fn may_always_fail(&self, selector: [u8; 4], compute: impl FnOnce() -> bool) -> bool {
         self.failing_functions.get(selector, |_| compute())
-    }
-
-    /// The block that holds the instruction at `pc`.
-    #[inline]
-    pub fn block_of(&self, pc: u32) -> Option<BlockId> {
-        self.block_at.get(pc as usize).copied().filter(|index| *index != NONE).map(BlockId)
     }
 
     /// The block that starts at `pc`, if `pc` is a valid jump target.
@@ -265,7 +215,7 @@ impl Program {
 
     /// The number of instructions in the source map, which excludes trailing data.
     pub fn mapped_instructions(&self) -> usize {
-        self.elements.len().min(self.instructions.len())
+        self.map.len().min(self.instructions.len())
     }
 
     /// The constants that the code pushes, without jump targets and masks: words that conditions are likely to compare with.
@@ -283,31 +233,22 @@ impl Program {
     }
 }
 
-/// The number of bytes to disassemble: all of them or, if the trailing data is large, up to and including the `INVALID`
-/// that ends the code.
-fn length_to_read(bytecode: &Bytecode) -> usize {
-    let Bytecode { code, map, .. } = bytecode;
-    match instruction::instructions(code).nth(map.len()) {
-        Some(Instruction { pc, opcode: opcode::INVALID, .. }) if code.len() - pc as usize > MAX_DATA_READ => {
-            pc as usize + 1
-        }
-        _ => code.len(),
-    }
-}
-
 /// The selector of `Panic(uint256)`.
 pub const PANIC_SELECTOR: u32 = 0x4e48_7b71;
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::code::disassembly::MAX_DATA_READ;
     use bellwether_source::compile::Span;
 
     /// Three instructions and `data` bytes after them. The source map covers the first `mapped` instructions.
     fn program(mapped: usize, data: usize) -> Program {
         let code = [&[opcode::PUSH1, 1, opcode::POP, opcode::STOP, opcode::INVALID][..], &vec![opcode::JUMPDEST; data]]
             .concat();
-        let map = vec![SourceElement { source: None, span: Span::default(), jump: Jump::Regular }; mapped];
+        let map = vec![SourceElement { source: None, span: Span::default(), jump: Jump::Regular }; mapped]
+            .into_iter()
+            .collect();
         Program::new(ContractId(0), Stage::Runtime, &Bytecode { code: code.into(), links: Vec::new(), map })
     }
 
@@ -317,6 +258,12 @@ mod tests {
         assert_eq!((large.instructions.len(), large.read_length(), large.code.len()), (4, 5, 5 + MAX_DATA_READ));
         assert_eq!(large.block_of(5), None);
         assert_eq!(program(3, 100).instructions.len(), 104);
+    }
+
+    #[test]
+    fn programs_with_the_same_code_share_their_disassembly() {
+        let [one, same, other] = [7, 7, 8].map(|data| program(3, data));
+        assert!(Arc::ptr_eq(&one.disassembly, &same.disassembly) && !Arc::ptr_eq(&one.disassembly, &other.disassembly));
     }
 
     #[test]

@@ -4,7 +4,7 @@
 use super::{
     claims::{PlacedStruct, RawSlot, placed_storage},
     layout::{Field, Layout},
-    program::Stage,
+    program::{Program, Stage},
     programs::Programs,
 };
 use alloy_primitives::{U256, U512};
@@ -47,6 +47,20 @@ pub fn upgrade_layouts(versions: [Compiled<'_>; 2]) -> Option<[Layout; 2]> {
         }
     }
     Some([old_layout, new_layout])
+}
+
+/// A contract's layout, with each struct that a program places at a fixed slot as a namespace, as in a diamond.
+pub fn placed_layout(build: &Build, program: &Program) -> Layout {
+    let mut layout = Layout::of(build, program.contract).unwrap_or_default();
+    let (structs, words) = placed_storage(build, program);
+    let used = UsedStorage { build, structs, words };
+    for placed in &used.structs {
+        let is_listed = used.annotation(placed).is_some_and(|name| layout.namespaces.contains_key(name));
+        if let Some(members) = used.members(placed).filter(|it| !is_listed && !used.is_slot_wrapper(placed, it)) {
+            add_namespace(&mut layout, &format!("{} at {:#x}", placed.name, placed.slot), members);
+        }
+    }
+    layout
 }
 
 /// The storage that one version's runtime code uses at explicit slots.

@@ -107,6 +107,23 @@ pub(super) struct Evaluation {
     /// The length of the table of large numbers when it started.
     pub(super) first_number: usize,
     pub(super) past: Option<Past>,
+    /// Whether it has read a payment or a ghost value.
+    pub(super) has_read_history: bool,
+    /// The slot and the new word of a ghost value.
+    pub(super) update: Option<(U256, U256)>,
+    pub(super) pretence: Option<Pretence>,
+}
+
+/// A call that an evaluation makes for an account, and then undoes.
+#[derive(Debug)]
+pub(super) struct Pretence {
+    pub(super) account: Address,
+    /// The lengths of the journal and of the logs before it.
+    pub(super) start: (usize, usize),
+    /// The numbers of observed writes and failures before it.
+    pub(super) observed: (usize, usize),
+    pub(super) checkpoint: JournalCheckpoint,
+    pub(super) has_called: bool,
 }
 
 /// The values that have changed since a mark: those at the mark, or the present ones while the state is rewound.
@@ -194,11 +211,19 @@ pub(super) struct Call {
 
 #[derive(Debug, Default)]
 pub(super) struct Checker {
+    /// The gas limit of a transaction that has all the gas that the chain allows.
+    pub(super) gas_cap: u64,
+    /// Whether a function that must succeed has run out of gas.
+    pub(super) has_lacked_gas: bool,
+    /// The caller of the last function that must succeed.
+    pub(super) must_succeed_for: Option<Address>,
     /// The checks so far, except those in reverted calls.
     pub(super) checks: Vec<Check>,
     pub(super) keys: Option<Keys>,
     /// Whether keys that are set to zero must be remembered.
     pub(super) has_quantifier: bool,
+    /// Whether the totals of payments must be kept.
+    pub(super) reads_payments: bool,
     /// The whole numbers that do not fit a word.
     pub(super) numbers: Vec<Whole>,
     /// Mocks whose return values the fuzzer generates.
@@ -218,14 +243,16 @@ pub(super) struct Checker {
 
 impl Checker {
     /// `None` for a build without annotations.
-    pub(super) fn of(annotations: &Annotations) -> Option<Box<Self>> {
+    pub(super) fn of(annotations: &Annotations, gas_cap: u64) -> Option<Box<Self>> {
         let mut conditions = annotations.all.values().filter_map(|it| it.written.kind.condition());
         let has_index = conditions.any(|condition| condition.any(&|part| matches!(part, Expression::Index(_))));
         let keys = (has_index || annotations.literals.is_some()).then(Keys::default);
         let mut expressions = annotations.all.values().flat_map(|it| it.written.kind.expressions());
+        let reads_payments = expressions.clone().any(|expression| expression.any(&Expression::reads_payments));
         let has_quantifier =
             expressions.any(|expression| expression.any(&|part| matches!(part, Expression::Forall { .. })));
-        (!annotations.all.is_empty()).then(|| Box::new(Self { keys, has_quantifier, ..Self::default() }))
+        (!annotations.all.is_empty())
+            .then(|| Box::new(Self { keys, has_quantifier, reads_payments, gas_cap, ..Self::default() }))
     }
 
     /// Resets the per-transaction state.
@@ -235,6 +262,8 @@ impl Checker {
         self.forks.clear();
         self.numbers.clear();
         self.request = None;
+        self.has_lacked_gas = false;
+        self.must_succeed_for = None;
         self.keys.iter_mut().for_each(Keys::begin);
     }
 

@@ -4,7 +4,7 @@
 use super::recent::Recent;
 use alloy_primitives::{Address, B256, U256};
 use revm::precompile::{Crypto, DefaultCrypto, PrecompileHalt, install_crypto};
-use secp256k1::{Message, PublicKey, SECP256K1, SecretKey, constants::CURVE_ORDER};
+use secp256k1::{Message, PublicKey, SecretKey, constants::CURVE_ORDER, ecdsa::RecoverableSignature};
 
 /// The order of the curve.
 pub(super) const ORDER: U256 = U256::from_be_bytes(CURVE_ORDER);
@@ -33,27 +33,28 @@ pub(super) struct Signed {
 impl PrivateKey {
     /// `None` for zero, and from the order of the curve on.
     pub(super) fn new(word: U256) -> Option<Self> {
-        SecretKey::from_byte_array(word.to_be_bytes()).ok().map(Self)
+        SecretKey::from_secret_bytes(word.to_be_bytes()).ok().map(Self)
     }
 
     /// The coordinates of the public key.
     pub(super) fn public(&self) -> [U256; 2] {
-        coordinates(self.0.public_key(SECP256K1))
+        coordinates(self.0.public_key())
     }
 
     pub(super) fn address(&self) -> Address {
-        let derive = || Address::from_raw_public_key(&self.0.public_key(SECP256K1).serialize_uncompressed()[1..]);
-        ADDRESSES.with(|known| known.get_or(self.0.secret_bytes(), derive))
+        let derive = || Address::from_raw_public_key(&self.0.public_key().serialize_uncompressed()[1..]);
+        ADDRESSES.with(|known| known.get_or(self.0.to_secret_bytes(), derive))
     }
 
     /// Signs with the nonce of RFC 6979.
     pub(super) fn sign(&self, digest: B256) -> Signed {
         let sign = || {
-            let (id, bytes) =
-                SECP256K1.sign_ecdsa_recoverable(Message::from_digest(digest.0), &self.0).serialize_compact();
-            (digest.0, i32::from(id) as u8, bytes)
+            let (id, bytes) = RecoverableSignature::sign_ecdsa_recoverable(Message::from_digest(digest.0), &self.0)
+                .serialize_compact();
+            (digest.0, id.to_u8(), bytes)
         };
-        let signature @ (_, id, bytes) = SIGNATURES.with(|known| known.get_or((self.0.secret_bytes(), digest), sign));
+        let signature @ (_, id, bytes) =
+            SIGNATURES.with(|known| known.get_or((self.0.to_secret_bytes(), digest), sign));
         SIGNED_BY.with(|known| known.insert(signature, *self));
         Signed { is_odd: id % 2 == 1, r: U256::from_be_slice(&bytes[..32]), s: U256::from_be_slice(&bytes[32..]) }
     }
@@ -61,7 +62,7 @@ impl PrivateKey {
     /// Signs with a chosen nonce (SEC 1, §4.1.3), which the library's safe interface does not allow. `None` if `r` or `s` is zero.
     pub(super) fn sign_with_nonce(&self, digest: B256, nonce: Self) -> Option<Signed> {
         let ([x, y], [key, nonce]) =
-            (nonce.public(), [self.0, nonce.0].map(|it| U256::from_be_bytes(it.secret_bytes())));
+            (nonce.public(), [self.0, nonce.0].map(|it| U256::from_be_bytes(it.to_secret_bytes())));
         let r = x % ORDER;
         let s = r.mul_mod(key, ORDER).add_mod(digest.into(), ORDER).mul_mod(nonce.inv_mod(ORDER)?, ORDER);
         let low = s.min(ORDER - s);

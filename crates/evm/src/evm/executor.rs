@@ -19,6 +19,8 @@ use super::{
     shadow::Shadow,
     signatures::{Signature, Signatures, has_placeholder},
     snapshot::Snapshot,
+    snapshot::TransientStorage,
+    transient::CopyingHandler,
 };
 use crate::code::Programs;
 use alloy_primitives::{Address, Bytes, TxKind, U256};
@@ -32,18 +34,20 @@ use revm::{
     bytecode::opcode,
     context::{
         BlockEnv, CfgEnv, Evm, FrameStack, JournalTr, TxEnv,
-        result::{EVMError, ExecutionResult, HaltReason, InvalidTransaction, OutOfGasError},
+        result::{ExecutionResult, HaltReason, OutOfGasError},
     },
-    handler::{EthPrecompiles, Handler, MainnetHandler, instructions::EthInstructions},
+    handler::{EthPrecompiles, Handler, instructions::EthInstructions},
     interpreter::Instruction,
     primitives::hardfork::SpecId,
 };
-use std::{cell::OnceCell, convert::Infallible, sync::Arc};
+use std::{cell::OnceCell, sync::Arc};
 
 /// Gas limit of one call. Heuristic. It is enough for real transactions, and an endless loop ends within milliseconds.
 pub const CALL_GAS: u64 = 10_000_000;
-/// The gas limit with which a call is repeated if it runs out of [`CALL_GAS`]: more than a mainnet transaction may use (EIP-7825).
-const RETRY_GAS: u64 = 30_000_000;
+/// The most gas that a transaction may use since Osaka (EIP-7825).
+pub const TRANSACTION_GAS_CAP: u64 = 1 << 24;
+/// The most gas that a transaction could use before: that of a mainnet block.
+const BLOCK_GAS: u64 = 30_000_000;
 /// The gas limit of a constructor with random arguments, where a random loop bound could take a second. Heuristic.
 pub const DRAWN_CONSTRUCTOR_GAS: u64 = 3_000_000;
 /// The price of a byte of init code: its calldata and its deposit.
@@ -81,11 +85,11 @@ pub struct Call {
     pub moment: Moment,
     /// The gas limit, if the sender chose a low one.
     pub gas_limit: Option<u64>,
+    /// Whether it continues the transaction of the call before it, if that had the same sender and block.
+    pub is_batched: bool,
     /// An EOA that has code during this transaction.
     pub scripted: Option<Box<Scripted>>,
 }
-
-type Error = EVMError<Infallible, InvalidTransaction>;
 
 /// Runs calls.
 pub struct Executor {
@@ -101,6 +105,8 @@ pub struct Executor {
     after: OnceCell<Snapshot>,
     /// Whether the last call succeeded.
     succeeded: bool,
+    /// What the last call has left in transient storage.
+    transient: Option<Arc<TransientStorage>>,
     /// Whether calls run lightly, unless they are traced.
     is_light: bool,
     /// The gas limit of calls.
@@ -135,7 +141,7 @@ impl Executor {
         let spec = spec(version);
         let machine: Context<BlockEnv, TxEnv, CfgEnv, Snapshot> =
             Context::new(Snapshot::empty(START), priced_like(spec));
-        let checker = Checker::of(programs.annotations()).filter(|_| instruments);
+        let checker = Checker::of(programs.annotations(), gas_cap(spec)).filter(|_| instruments);
         let mut machine: Machine = machine.with_chain(Hooks {
             recorder: Recorder::new(programs),
             cheats: None,
@@ -183,6 +189,7 @@ impl Executor {
             call: None,
             after: OnceCell::new(),
             succeeded: false,
+            transient: None,
             is_light: false,
             call_gas: CALL_GAS,
             constructor_gas: None,
@@ -215,15 +222,40 @@ impl Executor {
     pub fn execute(&mut self, state: &Snapshot, call: &Call) -> Outcome {
         let gas = state.chain().map_or(self.call_gas, |chain| chain.call_gas);
         let outcome = self.run_with_gas(state, call, gas);
-        let is_default = gas == CALL_GAS && state.chain().is_none() && matches!(call.target, CallTarget::Account(..));
+        if self.needs_gas_cap(state, call, &outcome, gas) {
+            self.run_with_gas(state, call, self.gas_cap())
+        } else {
+            outcome
+        }
+    }
+
+    /// Whether the last call, which had `gas`, may end differently with the gas that the chain allows.
+    fn needs_gas_cap(&self, state: &Snapshot, call: &Call, outcome: &Outcome, gas: u64) -> bool {
+        if call.gas_limit.is_some() || call.scripted.is_some() || !matches!(call.target, CallTarget::Account(..)) {
+            return false;
+        }
+        let checker = self.evm.inner.ctx.chain.checker.as_ref();
+        let has_lacked_gas = !self.succeeded && checker.is_some_and(|checker| checker.has_lacked_gas);
+        if state.chain().is_some() {
+            // Tests and harnesses have their own limit, which is no measure of a function that must succeed.
+            let must_succeed = checker.is_some_and(|checker| checker.must_succeed_for == Some(call.sender));
+            return must_succeed && (has_lacked_gas || outcome.gas > self.gas_cap());
+        }
         // A runaway loop has more branches than legitimate work of this cost, which is mostly storage.
         let is_work =
             (1..MAX_BRANCHES as u64).contains(&self.observation().length) && !self.observation().writes.is_empty();
-        let is_plain = call.gas_limit.is_none() && call.scripted.is_none();
-        if is_default && is_work && is_plain && !self.succeeded && self.lacks_gas(&outcome, gas) {
-            return self.run_with_gas(state, call, RETRY_GAS);
-        }
-        outcome
+        gas == CALL_GAS && (has_lacked_gas || !self.succeeded && is_work && self.lacks_gas(outcome, gas))
+    }
+
+    /// The most gas that the chain allows a transaction. A call gets it only once it has run out of [`CALL_GAS`].
+    pub fn gas_cap(&self) -> u64 {
+        gas_cap(self.spec)
+    }
+
+    /// Whether a function that must succeed has run out of gas in the last call, although that had all the gas it can get.
+    pub fn exceeds_gas_cap(&self) -> bool {
+        let machine = &self.evm.inner.ctx;
+        machine.tx.gas_limit == self.gas_cap() && machine.chain.checker.as_ref().is_some_and(|it| it.has_lacked_gas)
     }
 
     /// Whether the last call may end differently with more gas than `limit`.
@@ -351,9 +383,19 @@ impl Executor {
             TxEnv { caller: call.sender, kind, data, value: call.value, gas_limit, gas_price: 0, ..TxEnv::default() };
         let (CallTarget::Account(target, _) | CallTarget::Create(target, _)) = call.target;
         cheatcodes::begin(ctx, target);
-        let result = MainnetHandler::<_, Error, _>::default().run(&mut self.evm);
+        let continues =
+            |left: &&TransientStorage| call.is_batched && left.sender == call.sender && call.moment == state.moment();
+        for (account, slot, word) in
+            state.transient.as_deref().filter(continues).into_iter().flat_map(|left| &left.words)
+        {
+            ctx.journaled_state.transient_storage.entry(*account).or_default().insert(*slot, *word);
+        }
+        let mut handler = CopyingHandler::default();
+        let result = handler.run(&mut self.evm);
         self.evm.inner.ctx.local.shared_memory_buffer.borrow_mut().shrink_to(KEPT_MEMORY);
         self.succeeded = matches!(result, Ok(ExecutionResult::Success { .. }));
+        let words = Some(handler.0.take()).filter(|words| self.succeeded && !words.is_empty());
+        self.transient = words.map(|words| Arc::new(TransientStorage { sender: call.sender, words }));
         match result {
             Ok(ExecutionResult::Success { gas, output, logs, .. }) => Outcome {
                 status: Status::Success,
@@ -371,6 +413,10 @@ impl Executor {
             Err(_) => Outcome::failed(Status::Refused, Bytes::new(), 0),
         }
     }
+}
+
+fn gas_cap(spec: SpecId) -> u64 {
+    if spec.is_enabled_in(SpecId::OSAKA) { TRANSACTION_GAS_CAP } else { BLOCK_GAS }
 }
 
 /// The revm spec of an EVM version. Older versions map to Byzantium, whose opcodes every supported solc uses.

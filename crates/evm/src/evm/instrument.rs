@@ -53,6 +53,7 @@ pub(super) fn install(table: &mut InstructionTable<EthInterpreter, Machine>) {
     table[opcode::KECCAK256 as usize] = Instruction::new(hash);
     table[opcode::TIMESTAMP as usize] = Instruction::new(block_value::<{ opcode::TIMESTAMP }>);
     table[opcode::NUMBER as usize] = Instruction::new(block_value::<{ opcode::NUMBER }>);
+    table[opcode::GAS as usize] = Instruction::new(gas);
     table[opcode::CALL as usize] = Instruction::new(call_out);
     table[opcode::CALLCODE as usize] = Instruction::new(delegate_call::<{ opcode::CALLCODE }>);
     table[opcode::DELEGATECALL as usize] = Instruction::new(delegate_call::<{ opcode::DELEGATECALL }>);
@@ -86,13 +87,21 @@ pub(super) fn instrument_jumps(table: &mut InstructionTable<EthInterpreter, Mach
     table[opcode::JUMP as usize] = if looks { Instruction::new(jump) } else { Instruction::new(control::jump) };
 }
 
+/// GAS. Code depends on its result unless it only passes it to a call.
+fn gas(at: At<'_>) -> InstructionExecResult {
+    if !matches!(at.interpreter.bytecode.opcode(), opcode::CALL | opcode::STATICCALL | opcode::DELEGATECALL) {
+        at.host.chain.recorder.depend_on_isolation();
+    }
+    system::gas(at)
+}
+
 /// Makes GAS return a constant, or restores it.
 pub(super) fn steady_gas(table: &mut InstructionTable<EthInterpreter, Machine>, is_steady: bool) {
     let steady: fn(At<'_>) -> InstructionExecResult = |at| match at.interpreter.stack.push(U256::from(STEADY_GAS)) {
         true => Ok(()),
         false => Err(InstructionResult::StackOverflow),
     };
-    table[opcode::GAS as usize] = Instruction::new(if is_steady { steady } else { system::gas });
+    table[opcode::GAS as usize] = Instruction::new(if is_steady { steady } else { gas });
 }
 
 /// Enables or disables the TSTORE instrument. Few contracts have transient slot collisions.

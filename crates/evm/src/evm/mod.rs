@@ -12,6 +12,7 @@ mod cheatcode_state;
 mod cheatcodes;
 mod checker;
 mod creation;
+pub mod crowd;
 mod decide;
 mod ecdsa;
 mod edge;
@@ -27,7 +28,6 @@ mod mapping_keys;
 mod moment;
 mod observation;
 mod observed;
-mod offset_index;
 mod outcome;
 mod panic;
 mod placed_write;
@@ -44,6 +44,7 @@ mod snapshot;
 mod switch;
 mod test_result;
 mod tracer;
+mod transient;
 mod unchanged_code;
 mod wrap;
 
@@ -64,11 +65,12 @@ pub use cheatcodes::{
     CheatFamily, Cheatcode, FAMILIES as CHEAT_FAMILIES, NEEDS_VALIDATION, Support, all as cheatcodes,
     document as cheatcode_document, interface as cheatcode_interface,
 };
+pub use cheatcodes::{SVM_WORDS, random_selectors};
 pub use checker::{Check, CheckResult, EvaluationError};
 pub use creation::Creation;
 pub use edge::Edge;
 pub use executor::DRAWN_CONSTRUCTOR_GAS;
-pub use executor::{CALL_GAS, CREATE_GAS};
+pub use executor::{CALL_GAS, CREATE_GAS, TRANSACTION_GAS_CAP};
 pub use executor::{Call, CallTarget, Executor};
 pub use instrument::{TRANSFER_BATCH, TRANSFER_SINGLE};
 pub use instruments::{Instruments, WriteWatch};

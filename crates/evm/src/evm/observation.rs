@@ -426,6 +426,9 @@ pub struct Observation {
     /// The first payment that failed since its payer has too little ether; only with
     /// [`Instruments::calls_out`](super::Instruments::calls_out).
     pub unpaid: Option<Unpaid>,
+    /// Whether forge's `isolate` could change this run of a test: it depends on gas, on a nonce, or on transient storage that an
+    /// earlier call left.
+    pub may_depend_on_isolation: bool,
 }
 
 impl Observation {
@@ -464,6 +467,7 @@ impl Observation {
         self.console.clear();
         self.codeless.clear();
         self.unpaid = None;
+        self.may_depend_on_isolation = false;
     }
 }
 

@@ -1,10 +1,7 @@
 //! A [`Table`] holds the recorder's precomputed lookup tables for one program.
 
-use super::{
-    decide::{ConditionTable, PlainTest},
-    offset_index::OffsetIndex,
-};
-use crate::code::{Exit, Program, WordOrigin};
+use super::decide::{ConditionTable, PlainTest};
+use crate::code::{Exit, OffsetIndex, Program, WordOrigin};
 use parking_lot::Mutex;
 use revm::bytecode::opcode;
 use std::sync::{Arc, Weak};

@@ -4,6 +4,7 @@ use alloy_sol_types::{Panic, Revert, SolCall, SolError, sol};
 
 sol! {
     interface Erc20 {
+        function decimals();
         function approve(address spender, uint256 amount);
         function balanceOf(address account);
         function transfer(address to, uint256 amount);
@@ -32,6 +33,7 @@ sol! {
 
 pub const APPROVE: [u8; 4] = Erc20::approveCall::SELECTOR;
 pub const BALANCE_OF: [u8; 4] = Erc20::balanceOfCall::SELECTOR;
+pub const DECIMALS: [u8; 4] = Erc20::decimalsCall::SELECTOR;
 pub const TRANSFER: [u8; 4] = Erc20::transferCall::SELECTOR;
 /// ERC-721 has it too.
 pub const TRANSFER_FROM: [u8; 4] = Erc20::transferFromCall::SELECTOR;

@@ -10,13 +10,14 @@ use super::{
         CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, CREATE2_FACTORY_CODE, CheatState, DEFAULT_SENDER,
         FAILED_SLOT, SVM_ADDRESS,
     },
+    crowd,
     forks::Forks,
     moment::Moment,
     scripted::Scripted,
     shared_map::SharedMap,
 };
 use alloy_primitives::{Address, B256, Bytes, KECCAK256_EMPTY, U256};
-use bellwether_source::project::ChainConfig;
+use bellwether_source::{project::ChainConfig, spec::hook};
 use revm::{
     bytecode::Bytecode,
     database_interface::Database,
@@ -42,6 +43,8 @@ pub struct Snapshot {
     zeroed: Option<SharedMap<(Address, U256), ()>>,
     /// The forks. While a fork is selected, `accounts` holds only the accounts that differ from the remote chain.
     forks: Option<Arc<Forks>>,
+    /// What the last call has left in transient storage, if anything.
+    pub(super) transient: Option<Arc<TransientStorage>>,
 }
 
 /// The path from a slot up to its state variable. Each step is a mapping's or array's slot, and a key.
@@ -86,6 +89,7 @@ impl Snapshot {
             mapping_paths: None,
             zeroed: None,
             forks: None,
+            transient: None,
         }
     }
 
@@ -108,6 +112,11 @@ impl Snapshot {
         }
     }
 
+    /// Whether the last call has left a word in transient storage.
+    pub fn has_transient_storage(&self) -> bool {
+        self.transient.is_some()
+    }
+
     /// The accounts that have code.
     pub fn contracts(&self) -> impl Iterator<Item = Address> {
         self.accounts.iter().filter(|(_, account)| !account.info.is_empty_code_hash()).map(|(address, _)| *address)
@@ -123,7 +132,10 @@ impl Snapshot {
     fn read<T>(&self, address: Address, read: impl Fn(&AccountInfo) -> T) -> Option<T> {
         match self.accounts.get(&address) {
             Some(account) => Some(read(&account.info)),
-            None => self.forked_block()?.account(address, read),
+            None => match crowd::account(address) {
+                Some(member) => Some(read(&member)),
+                None => self.forked_block()?.account(address, read),
+            },
         }
     }
 
@@ -229,7 +241,8 @@ impl Snapshot {
         let mut changes = Vec::new();
         for (address, there) in other.accounts.iter() {
             let here = self.accounts.get(address);
-            if here.is_some_and(|here| Arc::ptr_eq(here, there)) {
+            // The history that annotations keep is no state of the chain.
+            if here.is_some_and(|here| Arc::ptr_eq(here, there)) || *address == hook::ADDRESS {
                 continue;
             }
             let mut common = 0;
@@ -265,7 +278,7 @@ impl Snapshot {
             .iter()
             .chain(later.accounts.iter())
             .map(|(address, _)| *address)
-            .filter(|it| !is_shared(it))
+            .filter(|it| !is_shared(it) && *it != hook::ADDRESS)
             .collect()
     }
 
@@ -284,6 +297,12 @@ impl Snapshot {
     #[must_use]
     pub fn with_balance(&self, address: Address, balance: U256) -> Self {
         self.with_account(address, |account| (account.info.balance, account.is_preset) = (balance, true))
+    }
+
+    /// A copy with one account's nonce replaced.
+    #[must_use]
+    pub fn with_nonce(&self, address: Address, nonce: u64) -> Self {
+        self.with_account(address, |account| account.info.nonce = nonce)
     }
 
     /// A copy with one account's code replaced.
@@ -319,6 +338,7 @@ impl Snapshot {
             mapping_paths: self.mapping_paths.clone(),
             zeroed: self.zeroed.clone(),
             forks: self.forks.clone(),
+            transient: self.transient.clone(),
         }
     }
 
@@ -502,6 +522,7 @@ impl Snapshot {
             mapping_paths: self.mapping_paths.clone(),
             zeroed: self.zeroed.clone(),
             forks: self.forks.clone(),
+            transient: self.transient.clone(),
         }
     }
 }
@@ -531,4 +552,12 @@ impl Database for Snapshot {
 /// A synthetic, deterministic block hash.
 pub fn block_hash(number: u64) -> B256 {
     alloy_primitives::keccak256(number.to_be_bytes())
+}
+
+/// The transient storage that a sender's call has left.
+#[derive(Debug, PartialEq)]
+pub(super) struct TransientStorage {
+    pub(super) sender: Address,
+    /// The nonzero words, each with its account and slot, in order.
+    pub(super) words: Vec<(Address, U256, U256)>,
 }

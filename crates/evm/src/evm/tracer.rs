@@ -69,6 +69,11 @@ impl MachineState<'_> {
         self.machine.chain.recorder.observation.reads.len()
     }
 
+    /// The number of calls that the transaction's observation has so far.
+    pub fn call_count(&self) -> usize {
+        self.machine.chain.recorder.observation.calls.nodes().len()
+    }
+
     /// The value of a storage slot. `None` if it is in a forked chain's storage, and has not been loaded.
     pub fn slot(&self, address: Address, slot: U256) -> Option<U256> {
         let journal = &self.machine.journaled_state;
@@ -80,6 +85,12 @@ impl MachineState<'_> {
             return Some(U256::ZERO);
         }
         journal.database.known_slot(address, slot)
+    }
+
+    /// The slots of transient storage that are not zero, by account.
+    pub fn transient(&self) -> impl Iterator<Item = ((Address, U256), U256)> {
+        let accounts = self.machine.journaled_state.transient_storage.iter();
+        accounts.flat_map(|(account, slots)| slots.iter().map(|(slot, word)| ((*account, *slot), *word)))
     }
 
     /// The state with all changes of the transaction so far.

@@ -43,6 +43,8 @@ pub(super) enum ShrinkUnit {
     Pass(usize, usize),
     /// Large numbers are rounded after the last round.
     Rounding,
+    /// The only step for an example.
+    Ordinary,
 }
 
 impl ShrinkUnit {
@@ -54,7 +56,11 @@ impl ShrinkUnit {
     }
 
     pub(super) fn make(self, attempt: &mut Attempt<'_>) {
-        let Self::Pass(pass, call) = self else { return attempt.round_large() };
+        let (pass, call) = match self {
+            Self::Pass(pass, call) => (pass, call),
+            Self::Rounding => return attempt.round_large(),
+            Self::Ordinary => return attempt.make_ordinary(),
+        };
         match PASSES[pass] {
             Pass::Length => match long_loop(&attempt.best) {
                 Some(of) => attempt.shorten_loop(of),

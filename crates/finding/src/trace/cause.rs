@@ -42,14 +42,18 @@ impl RevertCause {
         let is_explicit = statement.is_none_or(|range| run.code(range).starts_with("revert"));
         let is_cleared = |write: &Write| {
             let given_zero = run.headlines[write.transaction].call.contains("address(0)");
-            !run.trace.transactions[write.transaction].is_setup && write.old != Some(write.new) && !given_zero
+            !run.trace.transactions[write.transaction].is_setup && !given_zero
         };
-        let last_write = failure.inputs.first().map(|input| &run.trace.writes[input.write]);
+        let last_change = failure.inputs.first().and_then(|input| {
+            let writes = &run.trace.writes[..=input.write];
+            let place = |write: &Write| (write.address, write.slot);
+            writes.iter().rfind(|write| place(write) == place(&writes[input.write]) && write.old != Some(write.new))
+        });
         Self {
             lines: run.cause(&failure),
             is_past_guards: failure.decision.is_none() && !is_explicit,
             is_own_fault: failure.missing_code.is_some_and(|account| account.is_zero())
-                && last_write.is_some_and(is_cleared),
+                && last_change.is_some_and(is_cleared),
         }
     }
 }
@@ -66,11 +70,6 @@ impl Finding {
                 vec![CauseLine { before, source, span: place.span, after: format!(" is unknown: {error}") }]
             }
         })
-    }
-
-    /// The cause, if it has been asked for.
-    pub fn known_cause(&self) -> Option<&[CauseLine]> {
-        self.cause.get().map(Vec::as_slice)
     }
 
     /// The step at which it fails, in a trace of its sequence on any build of the same sources.
@@ -90,6 +89,10 @@ impl Finding {
         }
         let run = TracedRun::of(Replay::new(&self.harness, &self.sequence), 0);
         let mut failure = self.failure_in(&run)?;
+        if let Some(suspect) = self.suspect() {
+            let transaction = self.sequence.setup.steps().len() + suspect.call;
+            failure.inputs.sort_by_key(|input| run.trace.writes[input.write].transaction != transaction);
+        }
         // The turning point has been proved by a replay without that write, so it comes first.
         if let Some(proved) = self.turning_point.as_ref().and_then(|point| point.write) {
             failure

@@ -24,6 +24,7 @@ pub(super) struct Executed {
     /// A deployment is a call of the constructor.
     pub(super) call: Transaction,
     pub(super) succeeded: bool,
+    pub(super) is_out_of_gas: bool,
     pub(super) nodes: Vec<CallNode>,
     pub(super) before: Snapshot,
     pub(super) after: Snapshot,
@@ -38,6 +39,7 @@ impl Executed {
             steps.extend(calls.next().map(|call| Self {
                 call,
                 succeeded: step.outcome.status == Status::Success,
+                is_out_of_gas: step.executor.exceeds_gas_cap(),
                 nodes: step.executor.observation().calls.nodes().to_vec(),
                 before: step.before.clone(),
                 after: step.after.clone(),

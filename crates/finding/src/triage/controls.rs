@@ -5,32 +5,37 @@
 use super::{
     case::{Case, Suspicion},
     confirmed::Confirmed,
-    implementation, initializer, mock_helpers, roles, test_steps, variation, wallet,
+    gas, implementation, initializer, mock_helpers, roles, test_steps, tokens, variation, wallet, wiring,
 };
-use bellwether_oracle::oracle::OracleSet;
+use bellwether_oracle::{oracle::OracleSet, proof::Assumption};
 use bellwether_source::project::Level;
 use bellwether_world::{harness::HarnessKind, input::Sequence};
 
 type Detector = fn(&Case, &mut OracleSet) -> Option<Suspicion>;
 
 /// Those that change the setup come first, since the others keep it.
-const DETECTORS: [Detector; 16] = [
+const DETECTORS: [Detector; 21] = [
     test_steps::impossible,
     implementation::bare,
     implementation::as_dependency,
+    tokens::without_result,
+    tokens::six_decimals,
     roles::trusted_contract,
     variation::migration_arguments,
     initializer::left_out,
     initializer::front_run,
     initializer::delayed,
     roles::factory,
+    roles::contract_sender,
     roles::stand_in_sender,
     wallet::careless,
     mock_helpers::called,
     mock_helpers::only_mocks_run,
+    mock_helpers::upgraded_to,
     variation::missing_token,
     variation::inferred_callee,
     variation::guessed_deployment,
+    gas::expensive_arguments,
 ];
 
 /// The most real form of a finding, with its assumptions. `confirm` confirms another sequence,
@@ -59,6 +64,9 @@ pub(super) fn most_real(
             None if capped == Level::Off => return case.confirmed.assuming(assumption),
             None => needed.push(assumption),
         }
+    }
+    if wiring::is_needed(&case, |sequence| shows(oracles, sequence)) {
+        needed.push(Assumption::OtherWiring);
     }
     needed.extend(variation::plausible(&case.confirmed, |sequence| shows(oracles, sequence)));
     needed.into_iter().fold(case.confirmed, Confirmed::assuming)

@@ -2,7 +2,7 @@
 //! `setPrice`. A failure that needs one says little about production code. Minting is exempt: it stands for buying tokens.
 
 use super::{
-    case::{Case, Suspicion},
+    case::{Case, Executed, Suspicion, callee},
     confirmed::Confirmed,
 };
 use crate::story::format_call;
@@ -10,7 +10,7 @@ use alloy_primitives::{Address, U256, keccak256};
 use bellwether_evm::evm::{Call, CallTarget, Executor, Snapshot, Status};
 use bellwether_oracle::{
     oracle::{OracleSet, is_stated},
-    proof::Assumption,
+    proof::{Assumption, Grounds},
 };
 use bellwether_source::{
     compile::{ContractId, ContractKind},
@@ -20,6 +20,7 @@ use bellwether_source::{
 use bellwether_world::{
     harness::{ExecutedStep, Harness, HarnessKind},
     input::{InstanceId, Transaction, Value},
+    world::PROXY_SLOTS,
 };
 
 /// Functions that real tokens have, whether or not the project declares their interfaces.
@@ -44,22 +45,53 @@ pub(super) fn called(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> 
     case.suspect(&[seizing, steering].concat(), assumption)
 }
 
-/// The sender of the last call runs only mocks, as when it mints a mock vault's shares and redeems them. The fault is then
+/// The sender of the last call uses only mocks, as when it mints a mock vault's shares and redeems them. The fault is then
 /// the mocks', unless the author's own check fails.
 pub(super) fn only_mocks_run(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> {
-    let Confirmed { harness, sequence, violation, proof } = &case.confirmed;
+    let Confirmed { harness, violation, proof, .. } = &case.confirmed;
     let products = &oracles.products;
     if !proof.level().is_serious() || is_stated(violation.oracle) || is_mock(harness, products, harness.contract) {
         return None;
     }
-    let is_mocked =
-        |instance: InstanceId| harness.contract_of(instance).is_some_and(|id| is_mock(harness, products, id));
-    let last = sequence.transactions.last().filter(|last| is_mocked(last.call.target))?;
-    let has_mock = |account: Address| harness.calls.at(account).is_some_and(is_mocked);
-    let mut own_steps = case.transactions().iter().filter(|step| step.call.sender == last.sender);
-    own_steps
-        .all(|step| step.nodes.iter().all(|node| has_mock(node.code) || !step.after.has_code(node.code)))
-        .then(|| Suspicion { assumption: Assumption::MockBalances, controls: Vec::new() })
+    let (last, earlier) = case.transactions().split_last()?;
+    let is_mocked = |account: Address| has_mock(harness, products, &last.after, account);
+    let calls_real_contract =
+        |step: &Executed| step.nodes.iter().any(|node| last.after.has_code(node.target) && !is_mocked(node.target));
+    if !is_mocked(callee(harness, &last.call)) || calls_real_contract(last) {
+        return None;
+    }
+    // Other calls do not count: the search would keep any idle one that made the finding look real.
+    let prepares_last = |step: &&Executed| {
+        last.nodes.iter().any(|node| step.before.balance(node.target) != step.after.balance(node.target))
+            || step.before.changes(&step.after).iter().any(|(account, ..)| last.reaches(*account))
+    };
+    let own_steps = earlier.iter().filter(|step| step.call.sender == last.call.sender);
+    let is_real = own_steps.filter(prepares_last).any(calls_real_contract);
+    (!is_real).then(|| Suspicion { assumption: Assumption::MockBalances, controls: Vec::new() })
+}
+
+/// A privileged call upgrades a proxy to a contract of the tests, whose faults are not the project's.
+pub(super) fn upgraded_to(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> {
+    let Confirmed { harness, proof, sequence, .. } = &case.confirmed;
+    if !proof.level().is_serious() || sequence.transactions.len() < 2 {
+        return None;
+    }
+    let installs_mock = |step: &Executed| {
+        let [old, new] =
+            [&step.before, &step.after].map(|state| state.slot(callee(harness, &step.call), PROXY_SLOTS[0]));
+        let installed = Address::from_word(new.into());
+        old != new && has_mock(harness, &oracles.products, &step.after, installed) && step.is_restricted(harness)
+    };
+    let steps = case.transactions();
+    let upgrades = Vec::from_iter((0..steps.len()).filter(|at| installs_mock(&steps[*at])));
+    case.suspect(&upgrades, Assumption::UpgradeToMock)
+}
+
+/// Whether an account is a mock: one of the world, or one that a test has created.
+fn has_mock(harness: &Harness, products: &Products, state: &Snapshot, account: Address) -> bool {
+    let instance = harness.calls.at(account).and_then(|id| harness.contract_of(id));
+    let contracts = instance.map_or_else(|| harness.contracts_with(&state.code(account)), |contract| vec![contract]);
+    !contracts.is_empty() && contracts.iter().all(|contract| is_mock(harness, products, *contract))
 }
 
 fn is_mock(harness: &Harness, products: &Products, contract: ContractId) -> bool {
@@ -85,11 +117,14 @@ impl MockCalls {
             return found;
         }
         let mut reader = harness.executor();
+        let is_wrap = matches!(confirmed.proof.grounds, Grounds::Wraps(_));
         harness.run(&mut harness.executor(), &confirmed.sequence, |step| {
             let Some(index) = transactions.len().checked_sub(step.left + 1) else { return };
             let call = &transactions[index];
             match mock_function(harness, products, call) {
                 _ if step.outcome.status != Status::Success => {}
+                // A helper that relays a number stands for an oracle, whose numbers no user chooses.
+                Some(MockFunction::Helper) if is_wrap && step.left == 0 => found.steering.push(index),
                 Some(MockFunction::Helper) => found.add(harness, &mut reader, step, (index, call)),
                 Some(MockFunction::Imitation) if spends_without_allowance(harness, &mut reader, step, call) => {
                     found.seizing.push(index);
@@ -210,6 +245,7 @@ fn read(
             value: U256::ZERO,
             moment: state.moment(),
             gas_limit: None,
+            is_batched: false,
             scripted: None,
         },
     );

@@ -14,7 +14,7 @@ use bellwether_source::{names::is_called_initializer, project::Products};
 use bellwether_world::{
     harness::{Action, Harness, WorldSource},
     input::{
-        CallId, Function, FunctionId, Sequence, Transaction, Type, Value,
+        CallId, Function, FunctionId, InstanceId, Sequence, Transaction, Type, Value,
         packed::{has_part, holds},
     },
     world::{World, is_deployer, is_initializer, replace_codeless},
@@ -220,4 +220,26 @@ pub(super) fn stand_in_sender(case: &Case, _: &mut OracleSet) -> Option<Suspicio
     let is_suspect =
         |at: &usize| !is_stated(violation.oracle) && harness.calls.is_stand_in(sequence.transactions[*at].sender);
     case.suspect(&Vec::from_iter((0..sequence.transactions.len()).filter(is_suspect)), Assumption::UnknownContract)
+}
+
+/// A contract sends a call, which a test has made for it with a prank.
+pub(super) fn contract_sender(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> {
+    let Confirmed { harness, sequence, violation, .. } = &case.confirmed;
+    let calls = &sequence.transactions;
+    let suspects = Vec::from_iter((0..calls.len()).filter(|at| harness.is_sent_by_contract(&calls[*at])));
+    let is_product = |id: &InstanceId| {
+        harness.contract_of(*id).is_some_and(|contract| {
+            let (file, name) = harness.build.qualified_name(contract);
+            let is_own = !harness.build.source(harness.build.contract(contract).source).foreign;
+            is_own && oracles.products.support(file, name).is_none()
+        })
+    };
+    let senders = Vec::from_iter(suspects.iter().filter_map(|at| harness.calls.at(calls[*at].sender)));
+    let name = |id: &InstanceId| harness.calls.instance(*id).name.clone();
+    let assumption = match senders.iter().find(|id| is_product(id)) {
+        _ if !is_stated(violation.oracle) => Assumption::AccountAsContract,
+        Some(product) => Assumption::PrankedProduct(name(product)),
+        None => Assumption::PrankedContract(name(senders.first()?)),
+    };
+    case.suspect(&suspects, assumption)
 }

@@ -17,11 +17,6 @@ use bellwether_world::{
     world::foundry::CheatStep,
 };
 
-/// Whether an account can send any call. A contract of the world makes only the calls in its code.
-pub fn can_send(harness: &Harness, account: Address, state: &Snapshot) -> bool {
-    !account.is_zero() && !harness.is_called(account) && harness.kind_at(state, account).is_none()
-}
-
 /// Whether a failing assertion may need this step of a test.
 pub fn is_possible_step(harness: &Harness, products: &Products, call: &Transaction, before: &Snapshot) -> bool {
     Chain { harness, products, allows_mocks: true }.allows(call, before)
@@ -73,7 +68,7 @@ impl Chain<'_> {
             Some(CheatStep::Store) => !self.is_product(account, before) && word(2) >= before.slot(account, word(1)),
             Some(CheatStep::Etch) => self.allows_mocks && !before.has_code(account),
             Some(CheatStep::Mock) => self.allows_mocks && !self.is_product(account, before),
-            Some(CheatStep::Deploy) | None => can_send(self.harness, call.sender, before),
+            Some(CheatStep::Deploy) | None => self.harness.can_send(call.sender, before),
         }
     }
 
@@ -85,7 +80,7 @@ impl Chain<'_> {
                 .is_none_or(|call| self.allows(&Transaction { sender: node.caller, ..call }, &test.before)),
             None => {
                 let is_pranked = node.parent.is_some_and(|parent| test.nodes[parent].target != node.caller);
-                !is_pranked || can_send(self.harness, node.caller, &test.after)
+                !is_pranked || self.harness.can_send(node.caller, &test.after)
             }
         };
         test.nodes.iter().filter(|node| node.success && node.kind == CallKind::Call).all(allows)

@@ -31,6 +31,6 @@ fn has_real_caller(build: &Build, place: Place) -> bool {
     let Some(function) = build.source(place.source).semantics.function_at(place.span) else { return false };
     let callers = build.contract_ids().filter(|id| !build.is_wrapper(*id)).map(|id| build.contract(id));
     let callers = callers.filter(|caller| caller.is_deployable() && !build.source(caller.source).is_test);
-    let mut code = callers.flat_map(|caller| caller.runtime.map.iter().chain(&caller.creation.map));
+    let mut code = callers.flat_map(|caller| caller.runtime.map.elements().chain(caller.creation.map.elements()));
     code.any(|it| it.source == Some(place.source) && function.span.contains(it.span))
 }

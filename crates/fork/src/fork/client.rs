@@ -42,8 +42,6 @@ impl From<Failure> for Rejection {
 
 impl<'a> Client<'a> {
     pub(super) fn new(url: &Url, auth: Option<&Secret>, throttle: &'a Throttle) -> Option<Self> {
-        // Another thread may have installed the provider already.
-        let _ = rustls::crypto::ring::default_provider().install_default();
         let transport = match url.scheme() {
             "ws" | "wss" => Transport::WebSocket(WebSocket::new(url, auth)),
             _ => Transport::Http(Http::new(url, auth)?),

@@ -159,7 +159,8 @@ fn read_json<T: DeserializeOwned>(path: &Path) -> io::Result<T> {
     if bytes.starts_with(&ZSTD_MAGIC) {
         bytes = read_bounded(ruzstd::decoding::StreamingDecoder::new(&bytes[..]).map_err(io::Error::other)?)?;
     }
-    Ok(serde_json::from_slice(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes))?)
+    let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
+    Ok(serde_json::from_str(&text)?)
 }
 
 fn read_bounded(reader: impl Read) -> io::Result<Vec<u8>> {

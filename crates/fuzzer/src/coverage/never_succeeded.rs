@@ -14,7 +14,10 @@ use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{CallId, Function, FunctionKind, SetupStep},
 };
-use std::{fmt, sync::Arc};
+use std::{cmp::Reverse, fmt, sync::Arc};
+
+/// The transactions of a contract within which its owner is likely to have tried each function. Heuristic.
+const FIRST_TRANSACTIONS: u64 = 1_000;
 
 /// A state-changing function whose every call reverted, in all worlds of its contract.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -24,16 +27,28 @@ pub struct NeverSucceeded {
     pub function: String,
     /// How the call that got furthest ended: `revert "paused"`.
     pub revert: String,
+    /// The world of that call, unless the contract has only its inferred one.
+    world: Option<String>,
+    /// Whether that call failed a check of its sender.
+    lacks_role: bool,
 }
 
 impl NeverSucceeded {
     /// The suggested fix.
     pub const REMEDY: &str = "set up the state it needs in a test's `setUp()` or in `[world]` of bellwether.toml";
+    const ROLE_REMEDY: &str = "only an account with a role can call it; grant that role in a test's `setUp()` or in `[world]` of bellwether.toml";
+
+    /// The fix for all of these functions.
+    pub fn remedy<'a>(functions: impl IntoIterator<Item = &'a Self>) -> &'static str {
+        let mut functions = functions.into_iter().peekable();
+        if functions.peek().is_some() && functions.all(|it| it.lacks_role) { Self::ROLE_REMEDY } else { Self::REMEDY }
+    }
 }
 
 impl fmt::Display for NeverSucceeded {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "`{}` never succeeded ({})", self.function, self.revert)
+        let world = self.world.as_ref().map(|world| format!(" in {world}")).unwrap_or_default();
+        write!(f, "`{}` never succeeded ({}{world})", self.function, self.revert)
     }
 }
 
@@ -75,24 +90,6 @@ pub(super) struct Unsucceeded {
 }
 
 impl Worlds<'_> {
-    /// The selectors of the functions that succeed in a setup and have not after it, as an initializer does.
-    pub(super) fn only_in_setup(&self, successes: &Successes) -> Vec<Option<[u8; 4]>> {
-        let harness = &self.first().harness;
-        let program = harness.programs.id(harness.contract, Stage::Runtime);
-        let has_succeeded_later = |selector: [u8; 4]| {
-            self.sessions().iter().any(|session| {
-                let call = session.harness.interface().by_selector(selector).map(|function| CallId::main(function.id));
-                call.is_some_and(|call| session.call_records().0.get(&call).is_some_and(|record| record.succeeded > 0))
-            })
-        };
-        let planned =
-            harness.setup.steps().iter().map(SetupStep::call_id).filter(|call| *call == CallId::main(call.function));
-        let of_tests =
-            successes.in_set_up.selectors.iter().filter(|(of, _)| *of == program).map(|(_, selector)| *selector);
-        let all = planned.filter_map(|call| harness.calls.function(call).selector).chain(of_tests);
-        all.filter(|selector| !has_succeeded_later(*selector)).map(Some).collect()
-    }
-
     /// `successes` covers all sessions.
     pub(super) fn unsucceeded(&self, successes: &Successes) -> Unsucceeded {
         let harness = &self.first().harness;
@@ -112,14 +109,17 @@ impl Worlds<'_> {
                 && !harness.definition(call).is_some_and(|definition| semantics.is_disabled(definition))
         };
         let mut found = Unsucceeded::default();
+        let has_had_turn = self.executions() >= FIRST_TRANSACTIONS;
         let functions = harness.interface().functions.iter().filter(|_| harness.kind() != HarnessKind::Test);
         for function in functions.filter(is_open) {
             let reverts = self.sessions().iter().map(|session| session.reverts_of(&function.signature));
             let Some(reverts) = reverts.collect::<Option<Vec<_>>>() else { continue };
             let is_sure = reverts.iter().map(|(calls, _)| calls).sum::<u64>() >= MANY_CALLS;
-            let mut calls =
-                self.sessions().iter().zip(reverts).filter_map(|(session, (_, call))| Some((session, call?)));
-            let Some((session, call)) = calls.next().filter(|_| is_sure) else {
+            let calls = self.sessions().iter().zip(reverts).filter_map(|(session, (_, call))| Some((session, call?)));
+            let furthest =
+                calls.min_by_key(|(session, call)| (session.harness.observed_in().is_none(), Reverse(call.blocks)));
+            // More calls cannot get an account a role.
+            let Some((session, call)) = furthest.filter(|(_, call)| is_sure || call.lacks_role && has_had_turn) else {
                 found.untried.push(function.name.clone());
                 continue;
             };
@@ -128,6 +128,11 @@ impl Worlds<'_> {
             found.never.push(NeverSucceeded {
                 function: function.name.clone(),
                 revert: session.describe_outcome(&call.outcome),
+                world: match harness.observed_in() {
+                    Some(suite) => Some(Harness::describe_observed(suite)),
+                    None => (self.sessions().len() > 1).then(|| "the inferred world".to_owned()),
+                },
+                lacks_role: call.lacks_role,
             });
             found.furthest_calls.push(FurthestCall { function: function.name.clone(), harness, definition, call });
         }

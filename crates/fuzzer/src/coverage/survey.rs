@@ -94,6 +94,8 @@ pub struct ContractSurvey {
     pub(crate) skipped_oracles: Option<Skip>,
     /// Set if the work on one of its worlds has panicked.
     pub(crate) internal_error: Option<Skip>,
+    /// The `assert`s in its runtime code, apart from those of dependencies.
+    pub(crate) own_assertions: Vec<SourceRange>,
     /// The `assert`s that were evaluated in a successful call of the fuzzer, and have no finding. Each has the number of
     /// transactions that evaluated it, or zero if that is not known.
     pub(crate) held_assertions: BTreeMap<SourceRange, u64>,
@@ -294,7 +296,9 @@ impl Session {
         let config = self.config();
         let records = self.call_records();
         let skips = records.0.iter().filter_map(|(call, record)| {
-            let (_, skip) = record.unjudged.iter().find(|(oracle, _)| config.looks_for(oracle))?;
+            let unjudged = record.unjudged.iter().find(|(oracle, _)| config.looks_for(oracle)).map(|(_, skip)| skip);
+            let unfollowed = if record.is_followed { None } else { record.unfollowed.as_ref() };
+            let skip = unjudged.or(record.unfinished.as_ref()).or(unfollowed)?;
             Some((self.harness.definition(*call)?, skip.clone()))
         });
         skips.collect()
@@ -438,10 +442,11 @@ impl Worlds<'_> {
             let blocks = assertions::blocks(harness.programs.get(runtime), &programs[&runtime].outline, *assertion);
             checks_assertions && blocks.into_iter().map(state_of).min() == Some(BlockState::Open)
         };
-        let only_in_setup = self.only_in_setup(successes);
+
         ContractSurvey {
+            own_assertions: variables.assertions().collect(),
             unreached_assertions: variables.assertions().filter(is_unreached).collect(),
-            idle_writes: variables.idle_writes(harness, &tallies.writes, &only_in_setup, |block| {
+            idle_writes: variables.idle_writes(harness, tallies, &successes.in_set_up, |block| {
                 state_of(block) == BlockState::Unreachable
             }),
             harness: harness.clone(),

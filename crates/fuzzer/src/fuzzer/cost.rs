@@ -31,7 +31,7 @@ pub(super) struct Cost {
     pub(super) patience: Patience,
     heavy: u64,
     /// The gas of the last call.
-    last: u64,
+    pub(super) last: u64,
     is_of_tests: bool,
     /// The functions that had a heavy call.
     heavy_functions: HashSet<CallId>,

@@ -175,6 +175,12 @@ impl Context {
         }
     }
 
+    /// Keeps the root of a changed setup in which a function has got further.
+    pub(super) fn keep_repaired(&mut self, root: Arc<State>) {
+        self.keep_root(root.clone());
+        self.setups.repaired = Some(root);
+    }
+
     /// A mutation of the planned setup: new arguments for the main instance half of the time, and for some other steps.
     /// With `alone`, only the main instance is deployed.
     fn draw_setup(&mut self, alone: bool) -> Setup {
@@ -183,6 +189,7 @@ impl Context {
         if harness.has_fixed_setup() || harness.proxied().is_some() {
             return planned.clone();
         }
+
         if self.roots.len() > 1
             && self.rng.random()
             && let Some(step) = (0..self.inferred_steps(planned)).choose(&mut self.rng)
@@ -253,6 +260,8 @@ impl Context {
         let mut first = mem::take(&mut self.setups.first);
         let is_first = self.roots.is_empty() && session.harness.kind() == HarnessKind::Contract;
         executor.keep_preimages(is_first && session.techniques.dictionary);
+        // The calls of a `setUp()` show the accounts that it pranks as.
+        executor.set_detailed(is_first && session.harness.suite().is_some());
         let ended = session.harness.set_up_from(executor, setup, &mut first, |step| {
             let observation = step.executor.observation();
             let path = observation.path;
@@ -266,6 +275,10 @@ impl Context {
             }
             if is_first && step.outcome.status == Status::Success {
                 learn_keys(&mut self.generator, step);
+                if session.harness.suite().is_some() {
+                    let pranked = observation.calls.nodes().iter().filter(|node| node.depth > 0);
+                    pranked.for_each(|node| self.generator.know_sender(node.caller, step.after));
+                }
                 self.guards.setup.add(function, observation);
             }
             self.setups.steps += 1;
@@ -286,6 +299,7 @@ impl Context {
             }
         });
         executor.keep_preimages(false);
+        executor.set_detailed(false);
         self.setups.first = first;
         ended
     }

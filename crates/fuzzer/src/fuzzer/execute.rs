@@ -76,7 +76,9 @@ impl Context {
         if outcome.status == Status::Refused && outcome.gas > 0 {
             return Executed { is_capped: true, ..Executed::default() };
         }
-        self.check_with_isolation(&state.snapshot, &transaction, &outcome);
+        if executor.observation().may_depend_on_isolation {
+            self.check_with_isolation(&state.snapshot, &transaction, &outcome);
+        }
         self.record(executor, state, &transaction, &outcome);
 
         let novelty = Novelty::record(&session, &self.corpus, executor, state, &outcome);

@@ -79,7 +79,7 @@ impl Experiments {
         self.spent.iter().sum()
     }
 
-    pub(super) fn spent_with_short_attacks(&self) -> u64 {
+    pub(super) fn spent_with_unsampled(&self) -> u64 {
         self.spent() + self.spent_in_full
     }
 

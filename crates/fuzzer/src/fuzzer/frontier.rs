@@ -248,9 +248,9 @@ impl Frontier {
         Objective::Edge(edge).is_open(&session.coverage) || self.rejected.iter().any(|(rejected, _)| *rejected == edge)
     }
 
-    /// Keeps the check that failed in a run open, unless its violation is a finding.
+    /// Keeps the check that failed in a run open, unless a finding settles it.
     pub(super) fn keep_open(&mut self, session: &Session, violation: Violation, observation: &Observation) {
-        if self.rejected.iter().all(|(_, known)| *known != violation) && session.findings.get(&violation).is_none() {
+        if self.rejected.iter().all(|(_, known)| *known != violation) && !session.findings.settles(&violation) {
             let failed = observation.branches.iter().map(Edge::of).rfind(|edge| Aim::Edge(*edge).is_check(session));
             self.rejected.extend(failed.map(|edge| (edge, violation)));
         }
@@ -368,7 +368,7 @@ impl Frontier {
     }
 
     fn drop_reached(&mut self, session: &Session, examples: &Examples) {
-        self.rejected.retain(|(_, violation)| session.findings.get(violation).is_none());
+        self.rejected.retain(|(_, violation)| !session.findings.settles(violation));
         let mut fronts = std::mem::take(&mut self.fronts);
         fronts.retain(|front| self.is_open(front.aim, session, examples));
         self.fronts = fronts;

@@ -1,5 +1,5 @@
 //! Since 1.8, forge isolates the calls of a test by default. If the project's version of forge is unknown, tests run without
-//! isolation, and the first run that passes is repeated with it.
+//! isolation, and the first run that passes is repeated with it, if that could change the result.
 
 use super::context::Context;
 use bellwether_evm::evm::{Outcome, Snapshot, Status};

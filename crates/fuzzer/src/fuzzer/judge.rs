@@ -22,7 +22,7 @@ use bellwether_oracle::{
     proof::Checked,
 };
 use bellwether_search::corpus::State;
-use bellwether_world::input::{CallId, InstanceId, Transaction};
+use bellwether_world::input::{CallId, Transaction};
 use std::{
     cell::LazyCell,
     hash::{DefaultHasher, Hash, Hasher},
@@ -54,6 +54,7 @@ impl Context {
             session.shared.count_success();
             self.credit.add_changes(&session.harness, &state.setup, transaction.call, executor);
         }
+        self.generator.count_svm_draws(transaction, executor.observation());
         self.credit.add_code(&session, transaction.call, executor.observation());
         self.credit.add(&session, executor, Some(transaction), &outcome);
         self.judge(&session, executor, state, transaction, &outcome);
@@ -81,12 +82,6 @@ impl Context {
         if let Some(oracle) = revisiting {
             skipped[oracle] = false;
         }
-        if let Some(group) = group {
-            let target = transaction.call.target;
-            let is_own = target == InstanceId::MAIN || session.harness.calls.is_created(target);
-            let is_edited = session.targets.has_named_in(executor.observation());
-            self.sampling.add_success(group, (state, transaction), is_own, is_edited, executor);
-        }
         let (violations, missing) = reads::with_last_miss(|| self.oracles.judge_without(skipped, executor, outcome));
         if let Some(missing) = missing {
             self.records.record_missing(transaction.call, missing);
@@ -110,7 +105,7 @@ impl Context {
             if is_stated(violation.oracle) {
                 self.records.record_failing_run(transaction.call, violation, || state.sequence_with(transaction));
                 self.frontier.keep_open(session, violation, executor.observation());
-                if session.findings.get(&violation).is_some() {
+                if session.findings.settles(&violation) {
                     self.evaluations.close_broken(executor);
                 }
             }

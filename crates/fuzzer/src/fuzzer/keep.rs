@@ -134,20 +134,17 @@ impl Context {
         let breaks_world =
             self.passes_account_for_contract(&transaction) || self.replaces_implementation(state, writes);
         let is_example = !breaks_world && !self.initializes_late(state, transaction.call);
-        let unwires = self.unwires(state, &transaction, writes);
+        let is_odd =
+            self.unwires(state, &transaction, writes) || self.session.harness.is_sent_by_contract(&transaction);
         let mut next = State::after(state, transaction, keys, snapshot, meter).with_step(step, meter);
         next.is_impossible |= breaks_world;
-        next.oddities += usize::from(unwires);
+        next.oddities += usize::from(is_odd);
         let next = Arc::new(next);
         if is_example {
             for variable in self.examples.add(&next, &self.generator.calls, &mut self.rng) {
                 self.frontier.wake(variable);
             }
             self.frontier.add_idle_writes(&self.session, &self.examples, &next);
-        }
-        // A test's author chooses its senders, so no attacker acts there.
-        if is_new && new_path && !calls.has_handlers() {
-            self.leads.withdrawals.follow(&next);
         }
         if is_new {
             self.keep_state(&next);

@@ -34,7 +34,7 @@ pub(super) fn hashed(transaction: &Transaction, calls: &CallTable, observation: 
 
 /// The words that a transaction returned which may be ids.
 pub(super) fn returned(transaction: &Transaction, calls: &CallTable, outcome: &Outcome) -> Vec<U256> {
-    let words = outcome.output.chunks_exact(32).map(U256::from_be_slice);
+    let words = bellwether_evm::abi_words(&outcome.output);
     // An id is a counter or a hash. Values between those sizes are amounts.
     let is_id = |(output, word): &(&Parameter, U256)| {
         matches!(output.ty, Type::Uint(256) | Type::FixedBytes(32)) && !(32..=200).contains(&word.bit_len())

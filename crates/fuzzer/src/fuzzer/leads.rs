@@ -1,22 +1,25 @@
-//! [`Leads`] are the transactions and states that the `attack` stage follows up.
+//! [`Leads`] are the transactions and states that the `attack` and `funds` stages follow up.
 
 use super::{
     callback_candidate::CallbackCandidate,
     feedback::{Facts, Feedback},
     rerun::Rerun,
     unpaid::UnpaidCall,
-    withdrawals::Withdrawals,
 };
 use alloy_primitives::Address;
 use bellwether_evm::evm::{BlockVisit, Failure, FailureKind, Unpaid};
+use bellwether_oracle::attack::effects::{is_user, sends_ether};
 use bellwether_search::corpus::State;
 use bellwether_world::{
     harness::HarnessKind,
-    input::{CallTable, Transaction},
+    input::{CallId, CallTable, InstanceId, Origin, Transaction},
     world::is_actor,
 };
 use revm::bytecode::opcode;
-use std::sync::Arc;
+use std::{
+    collections::{BTreeSet, VecDeque},
+    sync::Arc,
+};
 
 /// The most calls that wait for a gas limit. Heuristic.
 const MAX_WAITING: usize = 256;
@@ -27,22 +30,24 @@ pub(super) struct Leads {
     pub(super) callback_candidates: Rerun<CallbackCandidate>,
     /// Transactions in which a contract lacks ether, to be rerun after a deposit.
     pub(super) unpaid: Rerun<UnpaidCall>,
-    /// The ether deposits and withdrawals seen so far.
-    pub(super) withdrawals: Withdrawals,
     /// Calls that ran new code and passed gas on or read it, each with the state before it.
     pub(super) gas_readers: Vec<(Arc<State>, Transaction)>,
+    /// For each function of the contract's instances, the latest call that moved funds on a new path, with the state before it. A user's call is
+    /// preferred.
+    pub(super) payments: VecDeque<(Arc<State>, Transaction)>,
+    /// The functions that have had such a call.
+    paying: BTreeSet<CallId>,
 }
 
 impl Feedback for Leads {
     fn observe(&mut self, facts: &Facts<'_>) {
-        let Facts { session, executor, state, transaction, max_depth, novelty, .. } = *facts;
+        let Facts { session, state, transaction, max_depth, novelty, .. } = *facts;
         let (calls, observation) = (&session.harness.calls, facts.observation());
         self.record_codeless(facts);
         self.record_unpaid(observation.unpaid, state, transaction, calls, max_depth, novelty.new_path);
         if facts.succeeded() {
             self.record_gas_reader(facts);
-            let balances = || [state.snapshot.balance(transaction.sender), executor.balance_after(transaction.sender)];
-            self.withdrawals.record(transaction, observation, novelty.new_path, calls, balances);
+            self.record_payment(facts);
         }
     }
 }
@@ -52,16 +57,36 @@ impl Leads {
     pub(super) fn clear(&mut self) {
         self.callback_candidates.take();
         self.unpaid.take();
-        self.withdrawals.take();
         self.gas_readers.clear();
+        self.payments.clear();
     }
 
     /// Whether there is a lead for an attack.
     pub(super) fn is_waiting(&self) -> bool {
-        self.callback_candidates.is_waiting()
-            || self.unpaid.is_waiting()
-            || self.withdrawals.is_waiting()
-            || !self.gas_readers.is_empty()
+        self.callback_candidates.is_waiting() || self.unpaid.is_waiting() || !self.gas_readers.is_empty()
+    }
+
+    fn record_payment(&mut self, facts: &Facts<'_>) {
+        let (harness, call) = (&facts.session.harness, facts.transaction);
+        let (target, instance) = (call.call.target, harness.calls.instance(call.call.target));
+        let moves_funds = || {
+            !call.value.is_zero()
+                || sends_ether(facts.observation())
+                || facts.observation().writes.iter().any(|write| write.address != instance.address)
+        };
+        let is_twin = || instance.origin == Origin::SetUp && harness.contract_of(target) == Some(harness.contract);
+        let is_of_contract = is_actor(call.sender) && (target == InstanceId::MAIN || is_twin()) && call.is_plain();
+        let is_new = facts.novelty.new_path || !self.paying.contains(&call.call);
+        if !is_of_contract || !is_new || !moves_funds() {
+            return;
+        }
+        self.paying.insert(call.call);
+        let payment = (facts.state.clone(), call.clone());
+        match self.payments.iter_mut().find(|(_, known)| known.call == call.call) {
+            Some(known) if is_user(call.sender) || !is_user(known.1.sender) => *known = payment,
+            Some(_) => {}
+            None => self.payments.push_back(payment),
+        }
     }
 
     fn record_gas_reader(&mut self, facts: &Facts<'_>) {

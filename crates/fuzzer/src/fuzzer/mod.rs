@@ -53,7 +53,6 @@ mod target_calls;
 mod target_distance;
 mod unpaid;
 mod wiring;
-mod withdrawals;
 
 pub use dictionary::dictionary;
 pub use dictionary::dictionary_of;

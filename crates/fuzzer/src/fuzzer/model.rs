@@ -8,17 +8,23 @@ use super::{
 };
 use crate::{
     session::{Session, priority::Priority},
-    work::Meter,
+    work::{Meter, SECOND},
 };
 use bellwether_evm::evm::Executor;
 use bellwether_fork::budget::catch;
 use bellwether_search::tuning::Tuning;
-use bellwether_world::input::Sequence;
-use std::sync::{Arc, atomic::Ordering};
+use bellwether_world::{
+    harness::HarnessKind,
+    input::{CallId, Sequence},
+};
+use std::sync::Arc;
 
-/// A contract gets this many times the work of its bases and of the old versions that it extends, whose code it
-/// runs too. Heuristic.
-const BASE_ROUNDS: u64 = 8;
+/// The minimum search of a contract, in transactions for each of its state-changing functions. Heuristic.
+const MINIMUM_PER_FUNCTION: u64 = 200;
+/// The work after which a slow contract has had its minimum search too. Heuristic.
+const MAX_MINIMUM_WORK: u64 = SECOND;
+/// A contract with a function that has not succeeded backs off this many times more slowly. Heuristic.
+const PATIENCE_WITH_FAILURES: u64 = 4;
 /// The world of a project's tests gets this many times the work of the inferred one. Heuristic.
 const GUESS_ROUNDS: u64 = 3;
 
@@ -127,7 +133,7 @@ impl Fuzzer {
 
     /// All work so far, and the part of it that went to experiments.
     pub fn work(&self) -> (u64, u64) {
-        (self.cx.experiments.all_work(), self.cx.experiments.spent_with_short_attacks())
+        (self.cx.experiments.all_work(), self.cx.experiments.spent_with_unsampled())
     }
 
     /// Whether a recorded test has yet to be repeated.
@@ -142,18 +148,39 @@ impl Fuzzer {
 
     /// The rounds until its next turn.
     pub fn rounds(&self) -> u64 {
+        let session = &self.cx.session;
         let Tuning { idle_after, most_rounds, elsewhere_rounds, .. } = *self.cx.tuning;
-        let rounds = 1 + self.cx.stale / idle_after.max(1);
+        let patience = if self.has_failing_function() { PATIENCE_WITH_FAILURES } else { 1 };
+        let rounds = 1 + self.cx.stale / (patience * idle_after).max(1);
         let rounds = if self.is_assigned_elsewhere { rounds.saturating_mul(elsewhere_rounds.max(1)) } else { rounds };
         let has_verdicts = !self.stages.has_unrun(UNIT_TESTS) && !self.cx.has_untried_tests;
+        let test_rounds = if has_verdicts { session.tests_per_product() } else { 1 };
+        let is_guess = !session.harness.has_fixed_setup() && session.has_other_world();
+        let guess_rounds = if is_guess { GUESS_ROUNDS } else { 1 };
+        guess_rounds * test_rounds * rounds.min(most_rounds.max(1))
+    }
+
+    /// Whether it has yet to get the search that goes before any further search of fuzz tests, wrappers and mocks.
+    pub fn lacks_minimum_search(&self) -> bool {
         let session = &self.cx.session;
-        let base_rounds = if session.is_base.load(Ordering::Relaxed) { BASE_ROUNDS } else { 1 };
-        let guess_rounds =
-            if !session.harness.has_fixed_setup() && session.has_other_world() { GUESS_ROUNDS } else { 1 };
-        base_rounds
-            * guess_rounds
-            * rounds.min(most_rounds.max(1))
-            * if has_verdicts { self.cx.session.tests_per_product() } else { 1 }
+        let harness = &session.harness;
+        let functions = harness.calls.of_main(harness.calls.state_changing()).len().max(1) as u64;
+        let is_production = harness.kind() == HarnessKind::Contract
+            && !session.is_support()
+            && !harness.build.is_wrapper(harness.contract);
+        is_production
+            && !self.is_assigned_elsewhere
+            && session.executions() < MINIMUM_PER_FUNCTION * functions
+            && self.cx.experiments.all_work() < MAX_MINIMUM_WORK
+    }
+
+    /// Whether a state-changing function of a production contract has not succeeded. Those of the setup do not count.
+    fn has_failing_function(&self) -> bool {
+        let harness = &self.cx.session.harness;
+        let is_in_setup = |call: &CallId| harness.setup.steps().iter().any(|step| step.call_id() == *call);
+        let mut functions = harness.calls.of_main(harness.calls.state_changing()).iter();
+        harness.kind() == HarnessKind::Contract
+            && functions.any(|call| !self.cx.successes.has(*call) && !is_in_setup(call))
     }
 
     /// The session of the fuzzer.

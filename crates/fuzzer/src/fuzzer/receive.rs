@@ -3,6 +3,7 @@
 
 use super::{context::Context, literal_senders::is_outsider};
 use crate::session::Session;
+use bellwether_evm::evm::crowd;
 use bellwether_finding::{Loop, last_violations};
 use bellwether_oracle::oracle::traits;
 use bellwether_search::corpus::exchange::Refusal;
@@ -117,7 +118,8 @@ fn rejected(harness: &Harness, generator: &Generator, transaction: &Transaction)
         return None;
     }
     let reacting = transaction.callback.as_ref().map(|callback| callback.account);
-    if !generator.senders.contains(&transaction.sender) && !is_outsider(harness, transaction.sender) {
+    let is_known = generator.senders.contains(&transaction.sender) || crowd::number(transaction.sender).is_some();
+    if !is_known && !is_outsider(harness, transaction.sender) {
         Some("is sent by an account that is not in this world")
     } else if reacting.is_some_and(|account| !generator.senders.contains(&account)) {
         Some("has code at an account that is not in this world")

@@ -2,20 +2,20 @@
 //! into the setup with all earlier calls, so that no stage mutates it and no oracle mistakes it for an attack.
 
 use super::{budget::TransactionBudget, chain::Chain, context::Context};
-use crate::session::recording::{RecordedCall, move_addresses};
 use alloy_primitives::Address;
 use bellwether_evm::evm::{Executor, Snapshot, Status};
 use bellwether_finding::is_possible_step;
 use bellwether_search::{corpus::State, search::KeepState};
 use bellwether_world::{
-    harness::Action,
+    harness::{
+        Action,
+        test_calls::{RecordedCall, move_addresses},
+    },
     input::{Setup, SetupStep, Transaction},
     world::repair::Path,
 };
 use std::{collections::BTreeMap, ops::ControlFlow, sync::Arc};
 
-/// Senders from tests are not added once the fuzzer has this many senders. Heuristic.
-const MAX_SENDERS: usize = 16;
 /// The maximum number of test steps of a setup. Heuristic.
 const MAX_STEPS: usize = 128;
 /// The maximum number of mutations of a test's call whose branches the fuzzer has not covered by itself. Heuristic.
@@ -93,7 +93,7 @@ impl Repetition {
                 self.cheat(cx, executor, name, SetupStep::Call(call.clone()))
             } else {
                 if has_fixed_senders {
-                    self.know_sender(cx, call.sender);
+                    cx.generator.know_sender(call.sender, &self.state.snapshot);
                 }
                 self.call(cx, executor, call.clone(), budget)
             };
@@ -114,16 +114,6 @@ impl Repetition {
             }
         }
         ControlFlow::Continue(())
-    }
-
-    /// Lets the fuzzer use one of the test's accounts.
-    pub(super) fn know_sender(&self, cx: &mut Context, sender: Address) {
-        let senders = &mut cx.generator.senders;
-        // As a sender, a test's helper contract would make calls that its code cannot make.
-        if !self.state.snapshot.has_code(sender) && senders.len() < MAX_SENDERS && !senders.contains(&sender) {
-            senders.push(sender);
-            cx.generator.accounts.push(sender);
-        }
     }
 
     /// Moves the calls so far into the setup, if the sequence has no room for another.

@@ -1,17 +1,14 @@
 //! [`Sampling`] chooses the transactions that sampled oracles see. Those oracles could experiment on almost any call, so each gets a
 //! fixed share of the runs, split between functions and their paths. A short run would then leave most functions unjudged, so the
-//! first call with each kind of effect may overdraw that share. That call also waits for its short attacks, which are not sampled.
+//! first call with each kind of effect may overdraw that share.
 //! [`Experiments`] bounds the cost of it all.
 
 use super::{
     experiments::{Experiments, Room},
     histories::Histories,
 };
-use alloy_primitives::{
-    U256,
-    map::{HashMap, HashSet},
-};
-use bellwether_evm::evm::{CallTarget, Executor, Outcome, Status};
+use alloy_primitives::map::HashMap;
+use bellwether_evm::evm::{Executor, Outcome, Status};
 use bellwether_oracle::{
     attack::effects::{is_user, panics, sends_ether},
     experiment::Transfer,
@@ -19,7 +16,6 @@ use bellwether_oracle::{
 };
 use bellwether_search::corpus::State;
 use bellwether_world::input::{CallId, Transaction};
-use std::{collections::VecDeque, sync::Arc};
 
 /// Each oracle gets one experiment run per this many transactions. Heuristic.
 const SHARE: u64 = 64;
@@ -91,14 +87,6 @@ impl SampleGroup {
     }
 }
 
-/// The first call of a kind that changes something, with the state before it.
-pub(super) struct FirstSuccess {
-    pub(super) state: Arc<State>,
-    pub(super) call: Transaction,
-    /// Whether it runs edited code.
-    pub(super) is_edited: bool,
-}
-
 #[derive(Default)]
 pub(super) struct Sampling {
     /// While set, every call is sampled, without using up the share.
@@ -108,18 +96,7 @@ pub(super) struct Sampling {
     due: HashMap<Kind, PerOracle<u64>>,
     total: PerOracle<u64>,
     groups: PerOracle<u64>,
-    /// The calls whose short attacks have not been tried, those of edited code first.
-    untried: VecDeque<FirstSuccess>,
-    /// The kinds that have had such a call, each with whether it ran edited code.
-    succeeded: HashSet<(Kind, bool)>,
-    /// The same for calls that moved only dust, which judges take for rounding. Such a kind gets a second call.
-    moved_dust: HashSet<(Kind, bool)>,
     histories: Histories,
-}
-
-fn moves_one_wei(executor: &Executor) -> bool {
-    let Some(&CallTarget::Account(callee, _)) = executor.last_call().map(|call| &call.target) else { return false };
-    executor.before().balance(callee).abs_diff(executor.balance_after(callee)) == U256::ONE
 }
 
 /// An oracle's share of runs after `clock` transactions.
@@ -165,34 +142,6 @@ impl Sampling {
 
     pub(super) fn count_revisit(&mut self, runs: u64) {
         self.histories.spent += runs + OVERHEAD;
-    }
-
-    /// Keeps a call for the short attacks if it is the first of its kind. A dependency's call counts only if it moves assets.
-    pub(super) fn add_success(
-        &mut self,
-        SampleGroup(kind, _): SampleGroup,
-        (state, call): (&Arc<State>, &Transaction),
-        is_own: bool,
-        is_edited: bool,
-        executor: &Executor,
-    ) {
-        let is_wanted = kind.effect == Effect::Assets || kind.effect == Effect::Storage && is_own;
-        if !is_wanted || self.succeeded.contains(&(kind, is_edited)) {
-            return;
-        }
-        let known = if moves_one_wei(executor) { &mut self.moved_dust } else { &mut self.succeeded };
-        if known.insert((kind, is_edited)) {
-            let position = self.untried.partition_point(|other| other.is_edited || !is_edited);
-            self.untried.insert(position, FirstSuccess { state: state.clone(), call: call.clone(), is_edited });
-        }
-    }
-
-    pub(super) fn next_untried(&self) -> Option<&FirstSuccess> {
-        self.untried.front()
-    }
-
-    pub(super) fn take_untried(&mut self) -> Option<FirstSuccess> {
-        self.untried.pop_front()
     }
 
     pub(super) fn count(&mut self, group: SampleGroup, oracle: usize, runs: u64, clock: u64) {

@@ -1,9 +1,9 @@
 //! [`CallRecords`] count the outcomes of the fuzzer's top-level calls. Calls between contracts are not counted.
 
-use alloy_primitives::I256;
+use alloy_primitives::{Address, I256, U256, hex};
 use bellwether_evm::{
     code::ProgramId,
-    evm::{BlockSet, Executor, NEEDS_VALIDATION, Observation, Outcome, Status},
+    evm::{BlockSet, Executor, NEEDS_VALIDATION, Observation, Operator, Outcome, Status},
 };
 use bellwether_finding::RevertCause;
 use bellwether_fork::fork::Missing;
@@ -38,6 +38,11 @@ pub struct CallRecord {
     pub(crate) interrupted: bool,
     /// The oracles that could not finish their check of a call, each with the reason.
     pub(crate) unjudged: BTreeMap<&'static str, Skip>,
+    /// Why the deposits of a call were not followed to an exit, and whether they have been since.
+    pub(crate) unfollowed: Option<Skip>,
+    pub(crate) is_followed: bool,
+    /// Why a cash-out after a call gave no verdict.
+    pub(crate) unfinished: Option<Skip>,
     /// Whether a rule of a token standard was checked on a call, and held.
     pub(crate) held_standard: bool,
     /// Whether a run of the test that passed fails with isolation.
@@ -78,11 +83,26 @@ pub struct CallRecord {
 #[derive(Debug)]
 pub(crate) struct FailedCall {
     /// The basic blocks that it entered.
-    blocks: usize,
+    pub(crate) blocks: usize,
+    /// Whether it failed a check of its sender.
+    pub(crate) lacks_role: bool,
     pub(crate) outcome: Outcome,
     pub(crate) sequence: Sequence,
     /// Why it reverts, once that has been asked.
     pub(crate) cause: OnceLock<RevertCause>,
+}
+
+/// Whether a call reverted after comparing its sender with another account, or with an error that names a role of its sender.
+fn is_denied(sender: Address, outcome: &Outcome, observation: &Observation) -> bool {
+    let Some(last) = observation.branches.iter().rfind(|branch| branch.in_source) else { return false };
+    let word: U256 = sender.into_word().into();
+    let is_other_account = (last.left == word) != (last.right == word);
+    let is_flag = last.left.max(last.right) <= U256::ONE;
+    let names_sender = || {
+        let spellings = [sender.into_word().to_vec(), hex::encode(sender).into_bytes()];
+        spellings.iter().any(|name| outcome.output.windows(name.len()).any(|part| part == name))
+    };
+    matches!(last.operator, Operator::Equal | Operator::Differ) && (is_other_account || is_flag && names_sender())
 }
 
 impl CallRecord {
@@ -151,8 +171,14 @@ impl CallRecords {
         if outcome.status != Status::Success && record.succeeded == 0 {
             let blocks = observation.blocks.len();
             if record.is_furthest(blocks) {
-                let failed =
-                    FailedCall { blocks, outcome: outcome.clone(), sequence: sequence(), cause: OnceLock::new() };
+                let lacks_role = executor.last_call().is_some_and(|call| is_denied(call.sender, outcome, observation));
+                let failed = FailedCall {
+                    blocks,
+                    lacks_role,
+                    outcome: outcome.clone(),
+                    sequence: sequence(),
+                    cause: OnceLock::new(),
+                };
                 record.furthest = Some(Arc::new(failed));
             }
             let last = observation.branches.iter().rfind(|branch| branch.in_source);
@@ -190,6 +216,18 @@ impl CallRecords {
 
     pub(crate) fn record_unjudged(&mut self, call: CallId, oracle: &'static str, skip: Skip) {
         self.0.entry(call).or_default().unjudged.insert(oracle, skip);
+    }
+
+    pub(crate) fn record_unfollowed(&mut self, call: CallId, skip: Skip) {
+        self.0.entry(call).or_default().unfollowed = Some(skip);
+    }
+
+    pub(crate) fn record_unfinished(&mut self, call: CallId, skip: Skip) {
+        self.0.entry(call).or_default().unfinished = Some(skip);
+    }
+
+    pub(crate) fn record_followed(&mut self, call: CallId) {
+        self.0.entry(call).or_default().is_followed = true;
     }
 
     pub(crate) fn record_held_standard(&mut self, call: CallId) {
@@ -245,6 +283,9 @@ impl CallRecords {
             record.first_run = record.first_run.take().or(other.first_run);
             record.interrupted |= other.interrupted;
             record.unjudged.extend(other.unjudged);
+            record.unfollowed = record.unfollowed.take().or(other.unfollowed);
+            record.is_followed |= other.is_followed;
+            record.unfinished = record.unfinished.take().or(other.unfinished);
             record.held_standard |= other.held_standard;
             record.fails_with_isolation |= other.fails_with_isolation;
             record.unvalidated.extend(other.unvalidated);

@@ -263,6 +263,9 @@ impl Session {
         if !finding.shrunk {
             self.shrinks.push(finding.clone(), is_new);
         }
+        if finding.level.is_serious() {
+            tracing::debug!(transactions = self.executions() + self.trial_runs(), "an alarm");
+        }
         if finding.level != Level::Off {
             self.emit(Event::Found { generation: self.generation, finding });
         }

@@ -81,6 +81,7 @@ impl ExchangeHandle {
     pub(super) fn publish_finding(&self, finding: &Finding) {
         if finding.level == Level::Off
             || finding.sequence.has_gas_limit()
+            || finding.sequence.has_batch()
             || !self.record_finding(&finding.id, finding.shrunk)
         {
             return;

@@ -192,6 +192,11 @@ impl Findings {
         self.lock().get(violation)?.finding().cloned()
     }
 
+    /// Whether a violation needs no more search. A note that needs an unreal world leaves it open.
+    pub(crate) fn settles(&self, violation: &Violation) -> bool {
+        self.get(violation).is_some_and(|finding| finding.level.is_serious() || !finding.proof.varies_world())
+    }
+
     /// Adds a confirmed finding. Findings of one oracle at one location share an id, and only the most severe is kept.
     /// Returns false if an existing finding is kept instead.
     pub(crate) fn insert(&self, finding: Arc<Finding>) -> bool {

@@ -27,11 +27,12 @@ impl Session {
         self
     }
 
-    /// Reuses the store files and sync state of an earlier session.
+    /// Reuses the store files and sync state of an earlier session. Entries that it has evicted are loaded again.
     #[must_use]
     pub fn with_part_of(mut self, before: &Self) -> Self {
         self.part = before.part.as_ref().map(|part| {
             let part = part.migrate_to(&self.harness);
+            part.has_unloaded_entries.fetch_or(before.shared.has_evicted_coverage(), Ordering::SeqCst);
             StoreHandle { prunes: Arc::default(), ..part }
         });
         self.exchange = before.exchange.as_ref().map(|exchange| exchange.migrate_to(&self.harness));
@@ -107,8 +108,8 @@ impl Session {
             return;
         }
         let sequence = entry.state.sequence_with(&entry.transaction);
-        // The next run finds the limit again, from the same call without it.
-        if sequence.has_gas_limit() {
+        // The next run finds a gas limit or a batch again, from the same calls without it.
+        if sequence.has_gas_limit() || sequence.has_batch() {
             return;
         }
         if let Some(exchange) = &self.exchange {
@@ -116,13 +117,6 @@ impl Session {
         }
         if let Some(part) = &self.part {
             part.archive.keep(&part.key, &self.harness.calls, &sequence);
-        }
-    }
-
-    pub(super) fn release_entry(&self, entry: &Entry) {
-        if let Some(part) = self.part.as_ref().filter(|_| entry.covers_more) {
-            let sequence = entry.state.sequence_with(&entry.transaction);
-            part.archive.release(&part.key, &self.harness.calls, &sequence);
         }
     }
 

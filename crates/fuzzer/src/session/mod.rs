@@ -19,7 +19,6 @@ pub mod new_checks;
 pub(super) mod panics;
 pub mod priority;
 mod reach_index;
-pub(super) mod recording;
 pub(super) mod rejections;
 pub mod remarks;
 mod samples;

@@ -86,8 +86,6 @@ pub struct Session {
     /// The project's files that define its contract and the bases.
     pub(super) own_files: OnceLock<BTreeSet<SourceId>>,
     support: AtomicBool,
-    /// Whether a production contract with a session inherits from its contract.
-    pub(crate) is_base: AtomicBool,
     pub(super) tests_per_product: AtomicU64,
     /// The lookahead analysis, with the version of its targets; dropped when the targets no longer guide the fuzzers.
     pub(super) lookahead: Mutex<Option<(u64, Lookahead)>>,
@@ -142,7 +140,6 @@ impl Session {
             relatives: Mutex::default(),
             own_files: OnceLock::new(),
             support: AtomicBool::new(false),
-            is_base: AtomicBool::new(false),
             tests_per_product: AtomicU64::new(1),
             lookahead: Mutex::default(),
             is_steering: AtomicBool::new(false),
@@ -192,7 +189,6 @@ impl Session {
             relatives: Mutex::default(),
             own_files: OnceLock::new(),
             support: AtomicBool::new(false),
-            is_base: AtomicBool::new(false),
             tests_per_product: AtomicU64::new(1),
             lookahead: Mutex::default(),
             is_steering: AtomicBool::new(self.is_steering()),
@@ -559,11 +555,7 @@ impl Session {
         if let Shared::Entry(entry) = &shared {
             self.archive_entry(entry);
         }
-        for gone in self.shared.share(fuzzer, shared, &self.meter) {
-            if let Shared::Entry(entry) = &gone {
-                self.release_entry(entry);
-            }
-        }
+        self.shared.share(fuzzer, shared, &self.meter);
     }
 
     /// Sends an event.

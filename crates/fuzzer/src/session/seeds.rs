@@ -1,10 +1,12 @@
 //! [`Seeds`] turns the project's tests into sequences for one contract: it runs the tests in turn, fuzz tests and
 //! invariant handlers with random arguments, and records their calls. `stages/seed.rs` fuzzes onward from them.
 
-use super::recording::{RecordedCall, Recording};
 use bellwether_evm::evm::{Executor, Snapshot, Status};
 use bellwether_world::{
-    harness::{Action, ExecutedStep, Harness, Key, RecordedRun},
+    harness::{
+        Action, ExecutedStep, Harness, Key, RecordedRun,
+        test_calls::{RecordedCall, Recording},
+    },
     input::{Generator, InstanceId, Property, PropertyKind, Transaction},
     world::{World, foundry::as_forge_calls},
 };

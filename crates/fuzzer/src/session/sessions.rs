@@ -12,7 +12,7 @@ use bellwether_source::{
 };
 use bellwether_world::harness::{Harness, HarnessKind, Key};
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeMap,
     sync::{Arc, atomic::Ordering},
 };
 
@@ -60,7 +60,7 @@ impl Session {
             "solc {major}.{minor}.{patch} gives no syntax tree, so overflows, storage collisions and annotations were not checked, and \
              a failed `assert` may not be told from the compiler's checks"
         );
-        Some(Skip::new("not fully checked", reason, "compile it with solc 0.4.12 or later"))
+        Some(Skip::new(Skip::PARTLY_CHECKED, reason, "compile it with solc 0.4.12 or later"))
     }
 
     fn oracles_off_for_wrapper(&self) -> Option<Skip> {
@@ -69,7 +69,7 @@ impl Session {
         let reason = format!(
             "`{base}` is abstract and runs only in a generated wrapper, so no oracle looked for theft, reentrancy or other attacks"
         );
-        Some(Skip::new("not fully checked", reason, "inherit it in a contract, or in a mock in a test file"))
+        Some(Skip::new(Skip::PARTLY_CHECKED, reason, "inherit it in a contract, or in a mock in a test file"))
     }
 
     /// The oracles that are off because a name or folder marks the contract as support code.
@@ -84,7 +84,7 @@ impl Session {
             reason += ", and its layout was compared with no other contract or deployment";
         }
         (!off.is_empty())
-            .then(|| Skip::new("taken for a mock", reason, "add its file to `include` if it is production code"))
+            .then(|| Skip::new(Skip::PARTLY_CHECKED, reason, "add its file to `include` if it is production code"))
     }
 }
 
@@ -102,18 +102,9 @@ pub fn rank_support(sessions: &Sessions, config: &Config) {
     let of_kind = |kind| sessions.iter().filter(move |(_, session)| session.harness.kind() == kind);
     let production =
         of_kind(HarnessKind::Contract).filter(|(key, it)| it.has_anything_to_run() && !is_support(key, it));
-    let mut bases = BTreeSet::new();
-    for (_, product) in production.clone().filter(|(_, product)| !is_deployed_subclass(&product.harness, &products)) {
-        let build = &product.harness.build;
-        for (source, base) in build.semantics().bases_of(product.harness.compiled()).into_iter().skip(1) {
-            bases.insert((build.source(source).name.as_str(), base.name.as_str()));
-        }
-    }
     let ratio = of_kind(HarnessKind::Test).count().checked_div(production.count()).unwrap_or(1).max(1);
     of_kind(HarnessKind::Test).for_each(|(_, test)| test.tests_per_product.store(ratio as u64, Ordering::Relaxed));
     for (key, session) in sessions {
-        let name = session.harness.build.qualified_name(session.harness.contract);
-        session.is_base.store(bases.contains(&name), Ordering::Relaxed);
         session.set_support(has_product && is_support(key, session));
     }
 }

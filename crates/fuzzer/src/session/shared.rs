@@ -43,6 +43,7 @@ pub struct SessionShared {
     kept_states: Mutex<KeptStates>,
     /// The number of times that entries or states were evicted from the shared corpus.
     evictions: AtomicU64,
+    has_evicted_coverage: AtomicBool,
     /// Sequences from the corpus of other code that are still to be replayed.
     pub(crate) replays: ReplayQueue,
     executions: AtomicU64,
@@ -84,6 +85,7 @@ impl SessionShared {
             reach: Mutex::default(),
             kept_states: Mutex::default(),
             evictions: AtomicU64::new(0),
+            has_evicted_coverage: AtomicBool::new(false),
             replays,
             executions: AtomicU64::new(0),
             succeeded: AtomicU64::new(0),
@@ -173,7 +175,7 @@ impl SessionShared {
     }
 
     /// Counts transactions spent on triage.
-    pub(super) fn count_trial_runs(&self, count: u64) {
+    pub(crate) fn count_trial_runs(&self, count: u64) {
         self.trial_runs.fetch_add(count, Ordering::Relaxed);
     }
 
@@ -274,24 +276,25 @@ impl SessionShared {
         !self.knows_path(path) && memory.charge_fixed_if_light(PATH) && self.paths.insert(path, ()).is_none()
     }
 
-    /// Adds a fuzzer's entry or state, and returns the items evicted to make room.
-    pub(crate) fn share(&self, fuzzer: usize, shared: Shared, memory: &MemoryAccount) -> Vec<Shared> {
-        let mut corpus = self.corpus.write();
-        corpus.add(fuzzer, shared);
-        self.evict(&mut corpus, memory)
+    /// Adds a fuzzer's entry or state, and evicts others if that exceeds the memory bound.
+    pub(crate) fn share(&self, fuzzer: usize, shared: Shared, memory: &MemoryAccount) {
+        self.corpus.write().add(fuzzer, shared);
+        self.make_room(memory);
     }
 
-    /// Evicts entries and states over the memory bound; used when no fuzzer adds any.
+    /// Evicts entries and states over the memory bound. The corpus store keeps its copies.
     pub(crate) fn make_room(&self, memory: &MemoryAccount) {
-        self.evict(&mut self.corpus.write(), memory);
+        if memory.is_over() {
+            let mut corpus = self.corpus.write();
+            self.evictions.fetch_add(1, Ordering::Relaxed);
+            let has_coverage = |shared: &Shared| matches!(shared, Shared::Entry(entry) if entry.covers_more);
+            self.has_evicted_coverage.fetch_or(corpus.evict(memory.room()).iter().any(has_coverage), Ordering::Relaxed);
+        }
     }
 
-    fn evict(&self, corpus: &mut SharedCorpus, memory: &MemoryAccount) -> Vec<Shared> {
-        if !memory.is_over() {
-            return Vec::new();
-        }
-        self.evictions.fetch_add(1, Ordering::Relaxed);
-        corpus.evict(memory.room())
+    /// Whether an entry with new coverage is only in the corpus store.
+    pub(super) fn has_evicted_coverage(&self) -> bool {
+        self.has_evicted_coverage.load(Ordering::Relaxed)
     }
 
     /// The number of evictions so far. After an eviction, fuzzers drop everything that is not in [`kept`](Self::kept).

@@ -35,6 +35,9 @@ const FINDING_GAS: u64 = 4_000_000_000;
 /// The least gas between two reports of a finding's shorter sequence, each of which needs triage. Heuristic.
 const REPORT_GAS: u64 = 20_000_000;
 
+/// The most calls of a finding that is made ordinary. Nobody reads the numbers of a longer one.
+const EXAMPLE_CALLS: usize = 24;
+
 /// Shrinks a finding on the calling thread, for a regression test that cannot wait for the campaign.
 pub fn shrunk(finding: &Finding, config: &Config) -> Arc<Finding> {
     let (finding, no_events) = (Arc::new(finding.clone()), Arc::new(|_| ()));
@@ -103,7 +106,7 @@ impl Shrinks {
             let (meter, before) = (Meter::start(), slice.transactions);
             let has_ended = self.shrink(executor, &mut job, &mut slice, stop);
             job.head_start = job.head_start.saturating_sub(meter.read(slice.transactions - before));
-            match has_ended.then(|| catch(|| self.finish(&job))) {
+            match has_ended.then(|| catch(|| self.finish(executor, &job))) {
                 Some(Ok(None)) => {}
                 Some(Ok(Some(again))) => self.session.shrinks.put_back(again),
                 Some(Err(Interrupted)) => self.session.shrinks.put_back(job),
@@ -141,7 +144,7 @@ impl Shrinks {
 
     /// Reports a finding's shrunk sequence. If triage rejects it, returns a job that shrinks the original again and
     /// triages each candidate.
-    fn finish(&mut self, job: &Job) -> Option<Job> {
+    fn finish(&mut self, executor: &mut Executor, job: &Job) -> Option<Job> {
         let original = self.session.findings.get(&job.first.violation)?;
         let shorter = self.session.claimed(&mut self.oracles, &original, job.shrinker.best());
         if let Err(unproven) = &shorter
@@ -156,11 +159,32 @@ impl Shrinks {
             return Some(Job { first, shrinker, condition: Condition::Claimed, gas: 0, reported_at: 0, ..*job });
         }
         let shrunk = Finding { shrunk: true, ..shorter.unwrap_or_else(|_| Finding::clone(&original)) };
-        self.session.replace_by_shorter(shrunk.clone());
+        let example = self.example_of(executor, &shrunk);
+        self.session.replace_by_shorter(example.unwrap_or_else(|| shrunk.clone()));
         // Shrinking may have fitted the calls to invented arguments.
         self.session.retry(&[&shrunk, &job.first]);
         self.session.try_on_relatives(&shrunk);
         None
+    }
+
+    /// A shrunk finding with [ordinary](finding::ordinary) accounts and numbers, if triage accepts them.
+    fn example_of(&mut self, executor: &mut Executor, shrunk: &Finding) -> Option<Finding> {
+        let is_short = shrunk.sequence.transactions.len() <= EXAMPLE_CALLS;
+        if !shrunk.level.is_serious() || !is_short || shrunk.proof.has_ordinary_amounts {
+            return None;
+        }
+        let (harness, oracles) = (&self.session.harness, &mut self.oracles);
+        let (mut checkpoints, mut gas) = (Checkpoints::default(), 0);
+        let example = finding::ordinary(harness, &shrunk.sequence, |candidate| {
+            let count = |used| {
+                gas += used;
+                if gas < SLICE_GAS { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            };
+            finding::shows_while(harness, executor, oracles, &mut checkpoints, (candidate, &shrunk.violation), count)
+                == Some(true)
+        });
+        let example = self.session.claimed(oracles, shrunk, &example).ok()?;
+        Some(Finding { shrunk: true, ..example })
     }
 
     /// Continues to shrink one finding; true once that is finished.

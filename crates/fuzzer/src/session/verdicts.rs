@@ -128,12 +128,12 @@ impl TestVerdict {
 
 /// A test that cannot run to its end.
 fn not_run(why: impl Into<String>) -> Skip {
-    Skip::new("not run", why, "")
+    Skip::new(Skip::NOT_RUN, why, "")
 }
 
 /// A test that its author disabled.
 fn disabled(why: &str) -> Skip {
-    Skip::new("skipped", why, "").of_kind(SkipKind::Disabled)
+    Skip::new(Skip::SKIPPED, why, "").of_kind(SkipKind::Disabled)
 }
 
 /// A session's results so far.
@@ -245,7 +245,7 @@ impl Results<'_> {
                 return Checked::Skipped(skip);
             }
             if let Some(why) = finding.proof.undecided() {
-                return Checked::Skipped(not_run(why.to_string()));
+                return Checked::Skipped(not_run(why.to_string()).of_kind(SkipKind::ForgeVersion));
             }
             let location = |it: &Finding| (it.violation.oracle, it.violation.place);
             let reported = self.reported.iter().find(|it| location(it) == location(finding)).unwrap_or(finding);

@@ -1,6 +1,6 @@
 //! The verdicts on a contract's annotations.
 
-use super::model::{Checks, Verdict};
+use super::model::{CheckVerdict, Checks, Verdict};
 use crate::{
     coverage::{
         never_succeeded::NeverSucceeded,
@@ -12,7 +12,7 @@ use crate::{
 use bellwether_evm::code::Lineage;
 use bellwether_oracle::proof::{Skip, SkipKind};
 use bellwether_source::{
-    compile::{CompiledAnnotation, SourceRange, Span},
+    compile::{CompiledAnnotation, Span},
     spec::{Expression, Kind},
 };
 use bellwether_world::input::print::listed;
@@ -21,49 +21,10 @@ pub(super) const WAIT: &str = "let the fuzzer run longer, or add a test that get
 /// The most reverting functions that a verdict names.
 const MAX_BLOCKERS: usize = 3;
 
-/// The verdict on an annotation. All annotations from one `#macro` are merged, keeping the worst verdict.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct AnnotationVerdict {
-    /// The annotation's text.
-    pub range: SourceRange,
-    /// The first character of the annotated code.
-    pub subject: Span,
-    /// Whether the annotation holds.
-    pub verdict: Verdict,
-    /// The number of non-vacuous checks that held, in all sessions.
-    pub checks: u64,
-    /// The checks that held after a change to state that the annotation reads.
-    pub changed: u64,
-    /// Whether the annotation is invalid, or could not always be evaluated.
-    pub(crate) has_error: bool,
-}
-
 impl ContractSurvey {
     /// The annotations of the contract, of its bases, and of the library and free functions in its code, in source order.
     /// Definitions and hints for the fuzzer are listed only if they have an error.
-    pub fn annotations(&self) -> Vec<AnnotationVerdict> {
-        let annotations = self.annotations_so_far().into_iter();
-        annotations
-            .map(|annotation| AnnotationVerdict { verdict: self.once_confirmed(annotation.verdict), ..annotation })
-            .collect()
-    }
-
-    /// Withholds a ✓ after a panic, and until the states from before an edit are confirmed.
-    pub(super) fn once_confirmed(&self, verdict: Verdict) -> Verdict {
-        if verdict.is_held()
-            && let Some(skip) = &self.internal_error
-        {
-            return Verdict::Skipped(skip.clone());
-        }
-        if !self.has_unconfirmed_states || !verdict.is_held() {
-            return verdict;
-        }
-        let reason = "the states from before the edit are still being checked on the new code".into();
-        Verdict::Skipped(Skip { reason, ..Skip::searching() })
-    }
-
-    /// The annotations, with the evidence from unconfirmed states.
-    pub(super) fn annotations_so_far(&self) -> Vec<AnnotationVerdict> {
+    pub fn annotations(&self) -> Vec<CheckVerdict> {
         let (build, all) = (&self.harness.build, &self.harness.programs.annotations().all);
         if all.is_empty() {
             return Vec::new();
@@ -100,18 +61,17 @@ impl ContractSurvey {
             let verdict = verdict(annotation, tally, is_vacuous, &variables, blocker)
                 .map(|verdict| match unreached.or(idle) {
                     Some(skip) if verdict.is_held() => {
-                        Verdict::Skipped(Skip { label: "partly checked".into(), ..skip })
+                        Verdict::Skipped(Skip { label: Skip::PARTLY_CHECKED.into(), ..skip })
                     }
                     _ => verdict,
                 })
                 .filter(|_| bases.iter().any(|base| (base.0, Some(&base.1.name)) == (source, owner)) || is_in_code())?;
-            Some(AnnotationVerdict {
+            Some(CheckVerdict {
                 range: annotation.range(),
                 subject,
-                verdict,
+                verdict: self.once_confirmed(verdict),
                 checks: tally.held,
                 changed: tally.changed,
-                has_error: annotation.operands.is_err() || tally.error.is_some(),
             })
         });
         let mut judged = Vec::from_iter(judged);
@@ -128,33 +88,15 @@ impl ContractSurvey {
         };
         let (failing, succeeding) = (names(false), names(true));
         let never = self.never_succeeded.iter().filter(|it| failing.contains(&it.function));
+        let remedy = NeverSucceeded::remedy(never.clone());
         let never = Vec::from_iter(never.take(MAX_BLOCKERS).map(ToString::to_string));
         Some(if !never.is_empty() {
-            Skip::new("", never.join(", "), NeverSucceeded::REMEDY).needing_setup()
+            Skip::new("", never.join(", "), remedy).needing_setup()
         } else if !failing.is_empty() {
             Skip::new("", format!("no call of {} has succeeded yet", listed(&failing)), WAIT)
         } else {
             let otherwise = otherwise.filter(|_| !succeeding.is_empty())?;
             Skip::new("", format!("calling {} {otherwise} so far", listed(&succeeding)), WAIT)
-        })
-    }
-
-    /// The verdict on the first inconclusive annotation that `is_wanted` accepts.
-    pub(super) fn unchecked_annotation(
-        &self,
-        annotations: &[AnnotationVerdict],
-        is_wanted: impl Fn(&AnnotationVerdict) -> bool,
-    ) -> Option<Verdict> {
-        annotations.iter().filter(|annotation| is_wanted(annotation)).find_map(|it| {
-            let Verdict::Skipped(skip) = it.verdict.clone() else { return None };
-            let source = self.harness.build.source(it.range.0);
-            let reason = format!("{}:{}: {}", source.name, source.lines.line(it.range.1.start), skip.reason);
-            Some(Verdict::Skipped(Skip {
-                label: format!("annotation {}", skip.label),
-                reason,
-                kind: SkipKind::Annotation,
-                ..skip
-            }))
         })
     }
 }
@@ -186,27 +128,28 @@ fn verdict(
     let Tally { held, vacuous, broken, already_broken, error, .. } = tally;
     let kind = &annotation.written.kind;
     Some(match (&annotation.operands, error) {
-        (Err(why), _) => Verdict::skipped("invalid", why, ""),
-        _ if broken > 0 => Verdict::Violated("broken".to_owned()),
+        (Err(why), _) => Verdict::Skipped(Skip::new(Skip::DOES_NOT_COMPILE, why, "").of_kind(SkipKind::Invalid)),
+        _ if broken > 0 => Verdict::Violated("failing".to_owned()),
         (_, Some(error)) => {
             let (what, remedy) = error.describe();
-            Verdict::skipped("not always checked", what, remedy)
+            Verdict::skipped(Skip::PARTLY_CHECKED, what, remedy)
         }
         _ if kind.condition().is_none() => return None,
         _ if held == 0 && already_broken > 0 => Verdict::skipped(
-            "not checked",
+            Skip::NOT_REACHED,
             "it was false before each call",
             "do not break it with cheatcodes in `setUp()`",
         ),
-        _ if held == 0 && vacuous > 0 => {
-            waiting("vacuous", "its antecedent was never true, its range was always empty, or it calls a stand-in")
-        }
-        _ if held == 0 => waiting("not checked yet", "no successful call has reached it"),
+        _ if held == 0 && vacuous > 0 => waiting(
+            Skip::NOT_REACHED,
+            "its antecedent was never true, its range was always empty, or it calls a stand-in",
+        ),
+        _ if held == 0 => waiting(Skip::NOT_REACHED, "no successful call has evaluated it"),
         _ if !unchanged.is_empty() => waiting(
-            if is_vacuous { "vacuous" } else { "partly checked" },
+            if is_vacuous { Skip::NOT_REACHED } else { Skip::PARTLY_CHECKED },
             &format!("no call has changed {}", listed(unchanged)),
         ),
-        _ if is_vacuous => waiting("vacuous", "no call has changed the state that it reads"),
+        _ if is_vacuous => waiting(Skip::NOT_REACHED, "no call has changed the state that it reads"),
         _ => Verdict::Held(Checks { annotations: 1, ..Checks::default() }),
     })
 }

@@ -10,12 +10,14 @@ use crate::{
     coverage::outlines,
     session::{
         Session,
+        sessions::is_test_code,
         verdicts::{TestRun, TestVerdict, verdicts},
     },
 };
 use bellwether_evm::evm::BlockSet;
 use bellwether_finding::Finding;
 use bellwether_source::compile::{Build, ContractId, NodeKind, SourceRange};
+use bellwether_syntax::{Syntax, Tree};
 use std::{
     cell::LazyCell,
     collections::{BTreeMap, BTreeSet},
@@ -42,7 +44,7 @@ pub fn judge_tests(sessions: &[Arc<Session>], reported: &[Arc<Finding>], history
             test.first_run = run.sequence.clone().map(|it| (harness.clone(), it));
             let kind = harness.calls.property(run.call);
             test.is_invariant = kind.is_some_and(|kind| kind.holds_in_all_states());
-            if test.has_passed() {
+            if test.has_passed() || !test.is_stale && test.verdict.is_queued() && test.verdict.runs > 0 {
                 test.checked = match test.is_invariant {
                     true => Arc::clone(&of_sequences),
                     false => history.checked_code(test.id(), test.verdict.runs, || checked_code(session, &run.blocks)),
@@ -73,7 +75,7 @@ pub fn judge_tests(sessions: &[Arc<Session>], reported: &[Arc<Finding>], history
         let passing = runs.iter().zip(&list).filter(|(_, it)| it.has_passed());
         let passing = passing.filter_map(|(run, _)| run.as_ref());
         let passing = Vec::from_iter(passing.map(|(session, run)| with_set_up(session, run)));
-        rank(&mut list, &passing);
+        rank(&mut list, &passing, &build);
     }
     Tests { list, build: Some(build) }
 }
@@ -138,25 +140,37 @@ fn checked_code(session: &Session, blocks: &BlockSet) -> Arc<CheckedCode> {
 /// The production functions that ran in these blocks.
 fn functions(session: &Session, blocks: &BlockSet) -> Functions {
     let (build, programs) = (&session.harness.build, &session.harness.programs);
+    let products = build.products(&session.config());
+    // A project may keep its test library among its sources.
+    let is_own = |source| is_production(build.source(source)) && !is_test_code(build, &products, source, "");
     let mut found = Functions::new();
     for id in blocks.programs().filter(|id| session.harness.code().contains(id)) {
         let outline = outlines::outline(&session.harness, id);
-        let production = outline.functions.iter().filter(|function| is_production(build.source(function.definition.0)));
+        let production = outline.functions.iter().filter(|function| is_own(function.definition.0));
         found.extend(production.filter(|it| it.ran(programs.get(id), blocks.of(id))).map(|it| it.definition));
     }
     found
 }
 
-/// Marks the most suspicious of the functions that each failing test runs.
-fn rank(tests: &mut [Test], passing: &[Functions]) {
+/// Whether a function only returns a stored value. Tests read their results through such functions.
+fn is_getter(build: &Build, function: SourceRange) -> bool {
+    let function = build.semantics().at(function);
+    let computes =
+        |node: Tree<'_>| matches!(node.syntax(), Syntax::Binary { .. } | Syntax::If { .. } | Syntax::Loop { .. });
+    matches!(function.mutability(), "view" | "pure") && !function.descendants().any(computes)
+}
+
+/// Marks the most suspicious of the functions that each failing test runs. Getters and dependencies come last.
+fn rank(tests: &mut [Test], passing: &[Functions], build: &Build) {
     let mut failures: BTreeMap<SourceRange, u64> = BTreeMap::new();
     tests.iter().flat_map(|test| &test.suspects.run).for_each(|function| *failures.entry(*function).or_default() += 1);
     // The square of the coefficient, without the number of all failing tests, which is the same for each function.
     let score = |(function, failed): (SourceRange, u64)| {
         let passed = passing.iter().filter(|functions| functions.contains(&function)).count() as u64;
-        (function, (failed * failed * 1_000_000) / (failed + passed))
+        let is_own_logic = !build.source(function.0).foreign && !is_getter(build, function);
+        (function, (is_own_logic, (failed * failed * 1_000_000) / (failed + passed)))
     };
-    let scores: BTreeMap<SourceRange, u64> = failures.into_iter().map(score).collect();
+    let scores: BTreeMap<SourceRange, (bool, u64)> = failures.into_iter().map(score).collect();
     for suspects in tests.iter_mut().map(|test| &mut test.suspects) {
         let best = suspects.run.iter().map(|function| scores[function]).max();
         suspects.likely = suspects.run.iter().copied().filter(|function| Some(scores[function]) == best).collect();

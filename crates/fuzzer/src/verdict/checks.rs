@@ -1,14 +1,21 @@
-//! Counts the tests, invariants, annotations and assertions that ran on a contract or a function, and held.
+//! Counts the checks that ran on a contract or a function, and names the functions on which none ran.
 
 use super::{
-    annotations::{AnnotationVerdict, WAIT},
-    model::{Checks, Verdict},
+    model::{CheckVerdict, Checks, Verdict},
     test_list::{Test, Tests},
 };
-use crate::coverage::{survey::ContractSurvey, variables::unread_writes};
+use crate::coverage::{survey::ContractSurvey, variables::CheckedVariables};
 use bellwether_evm::code::Stage;
-use bellwether_source::compile::{NodeKind, SourceRange};
-use bellwether_world::input::print::listed;
+use bellwether_oracle::proof::{Skip, SkipKind};
+use bellwether_source::compile::SourceRange;
+use bellwether_world::{harness::HarnessKind, input::CallId};
+
+/// A state-changing function that has succeeded, and on which no check ran.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct UncheckedFunction {
+    pub name: String,
+    pub definition: SourceRange,
+}
 
 impl ContractSurvey {
     /// Whether some line of this code is edited, and has not had its share of the search.
@@ -17,49 +24,57 @@ impl ContractSurvey {
         self.searched_lines.range((source, lines.line(span.start))..=(source, lines.line(span.end))).next().is_some()
     }
 
-    /// Whether an `assert` in a function is new or edited, and has not had its share of the search.
-    pub fn is_searching_assertion(&self, function @ (source, span): SourceRange) -> bool {
-        let nodes = self.harness.build.source(source).semantics.nodes.iter();
-        let mut assertions = nodes.filter(|node| node.kind == NodeKind::Assert && span.contains(node.span));
-        self.is_searching(function) && assertions.any(|node| self.is_searching((source, node.span)))
-    }
-
-    /// Whether one of its assertions or annotations is new or edited, and has not had its share of the search.
-    pub fn is_searching_check(&self) -> bool {
-        if self.searched_lines.is_empty() {
-            return false;
+    /// Withholds a ✓ after a panic, and until the states from before an edit are confirmed.
+    pub(super) fn once_confirmed(&self, verdict: Verdict) -> Verdict {
+        match &self.internal_error {
+            _ if !verdict.is_held() => verdict,
+            Some(skip) => Verdict::Skipped(skip.clone()),
+            None if self.has_unconfirmed_states => {
+                Verdict::skipped(Skip::PENDING, "the states from before the edit are still being checked", "")
+            }
+            None => verdict,
         }
-        self.functions.iter().any(|function| self.is_searching_assertion(function.definition))
-            || self.annotations().iter().any(|annotation| self.is_searching(annotation.range))
     }
 
-    /// How often each `assert` of a function was evaluated, among those that held. Zero if that is not known.
-    pub fn evaluations(&self, (source, span): SourceRange) -> Vec<u64> {
-        let inside = self.held_assertions.iter().filter(|((of, inner), _)| *of == source && span.contains(*inner));
-        inside.map(|(_, count)| *count).collect()
-    }
-
-    /// The verdict on the first assertion that `is_wanted` accepts, and that was not reached or has not seen a write at work.
-    pub(super) fn unchecked_assertion(&self, is_wanted: impl Fn(SourceRange) -> bool) -> Option<Verdict> {
-        let build = &self.harness.build;
-        let location = |(source, span): SourceRange| {
-            let source = build.source(source);
-            format!("{}:{}", source.name, source.lines.line(span.start))
+    /// The project's own functions on which no check ran. Empty while a test has yet to run, since that may check any.
+    pub fn functions_without_checks(&self, tests: &Tests) -> Vec<UncheckedFunction> {
+        let (harness, build) = (&self.harness, &self.harness.build);
+        let has_yet_to_run = |test: &Test| test.is_stale || test.verdict.is_queued() && test.verdict.runs == 0;
+        if harness.kind() != HarnessKind::Contract || tests.list.iter().any(has_yet_to_run) {
+            return Vec::new();
+        }
+        let checked = CheckedVariables::of(harness);
+        let is_tested = |function: SourceRange| {
+            tests.on(build).iter().any(|test| test.checked.functions.contains(&function))
+                || tests.pointing_to(build, function).next().is_some()
         };
-        let is_due = |assertion: SourceRange| is_wanted(assertion) && !self.is_searching(assertion);
-        if let Some(assertion) = self.unreached_assertions.iter().find(|assertion| is_due(**assertion)) {
-            let reason = format!("{}: no call has evaluated it", location(*assertion));
-            return Some(Verdict::skipped("assertion not reached", reason, WAIT));
+        let is_unchecked = |function: SourceRange| {
+            self.passed.contains(&function)
+                && !build.source(function.0).foreign
+                && !self.held_standard.contains(&function)
+                && !is_tested(function)
+        };
+        let mut found = Vec::new();
+        for function in harness.interface().functions.iter().filter(|function| function.can_change_state()) {
+            let Some(definition) = harness.definition(CallId::main(function.id)) else { continue };
+            if !checked.covers(function.selector) && is_unchecked(definition) {
+                found
+                    .push(UncheckedFunction { name: function.name.clone(), definition: build.shown_range(definition) });
+            }
         }
-        let mut idle = self.idle_writes.of_assertions.iter();
-        let (assertion, write) =
-            idle.find(|(assertion, _)| is_due(**assertion) && self.held_assertions.contains_key(*assertion))?;
-        let reason = format!("{}: {}", location(*assertion), write.describe(build));
-        Some(Verdict::skipped("assertion partly checked", reason, WAIT))
+        found.sort_by_key(|function| function.definition);
+        found.dedup_by(|overload, first| overload.name == first.name);
+        found
     }
 
-    /// A test checks a contract if it runs its bytecode or a function in its body. A shared base is not enough.
-    pub(super) fn checks(&self, tests: &Tests, annotations: &[AnnotationVerdict]) -> Checks {
+    /// The verdict on a contract that ran without a failure.
+    pub(super) fn verdict_of_checks(&self, tests: &Tests) -> Verdict {
+        self.verdict_with(self.outside_checks(tests), &self.annotations(), &self.assertions())
+    }
+
+    /// The tests and the token standard that held on the contract. A test checks it if it runs its bytecode or a function in
+    /// its body. A shared base is not enough.
+    pub fn outside_checks(&self, tests: &Tests) -> Checks {
         let (build, programs, id) = (&self.harness.build, &self.harness.programs, self.harness.contract);
         let runtime = programs.first_like(programs.id(id, Stage::Runtime));
         let (source, name) = build.shown_at(id);
@@ -70,54 +85,46 @@ impl ContractSurvey {
                 || test.checked.programs.contains(&runtime)
                 || test.checked.functions.iter().any(|function| function.0 == source && body.contains(function.1))
         };
-        Checks {
-            annotations: annotations.iter().filter(|annotation| annotation.verdict.is_held()).count(),
-            assertions: self.held_assertions.len(),
-            token_standard: !self.held_standard.is_empty(),
-            ..of_tests(tests.on(build).iter().filter(runs_it))
-        }
+        Checks { token_standard: !self.held_standard.is_empty(), ..of_tests(tests.on(build).iter().filter(runs_it)) }
     }
 
-    /// The verdict on a function that ran without a failure. The annotations of a contract check each of its state-changing
-    /// external functions, but earn no ✓ on their own unless they read every variable that it writes.
-    pub(super) fn verdict_of_checks(
-        &self,
-        function @ (source, span): SourceRange,
-        tests: &Tests,
-        annotations: &[AnnotationVerdict],
-    ) -> Verdict {
+    /// The verdict on a function that ran without a failure.
+    pub(super) fn function_verdict_of_checks(&self, function @ (source, span): SourceRange, tests: &Tests) -> Verdict {
         let build = &self.harness.build;
-        let is_inside = |(of, inner): &SourceRange| *of == source && span.contains(*inner);
-        let is_on_contract = |(of, subject): &SourceRange| {
-            build.source(*of).semantics.contract_at(*subject).is_some_and(|node| node.span.start == subject.start)
+        let selector = build.source(source).semantics.function_at(span).and_then(|node| node.selector);
+        let external = selector.and_then(|selector| self.harness.interface().by_selector(selector));
+        let is_covered =
+            external.is_some_and(|it| it.can_change_state() && CheckedVariables::of(&self.harness).covers(selector));
+        let is_inside = |check: &CheckVerdict| check.range.0 == source && span.contains(check.subject);
+        let is_on_contract = |check: &CheckVerdict| {
+            let contract = build.source(check.range.0).semantics.contract_at(check.subject);
+            contract.is_some_and(|node| node.span.start == check.subject.start)
         };
-        let held = annotations.iter().filter(|annotation| annotation.verdict.is_held());
-        let subjects = Vec::from_iter(held.map(|annotation| (annotation.range.0, annotation.subject)));
-        let own = Checks {
-            annotations: subjects.iter().filter(|subject| is_inside(subject)).count(),
-            assertions: self.held_assertions.keys().filter(|key| is_inside(key)).count(),
+
+        let (mut annotations, mut assertions) = (self.annotations(), self.assertions());
+        annotations.retain(|it| is_inside(it) || is_covered && is_on_contract(it) && it.verdict.is_held());
+        assertions.retain(is_inside);
+        let others = Checks {
             token_standard: self.held_standard.contains(&function),
             ..of_tests(tests.on(build).iter().filter(|test| test.checked.functions.contains(&function)))
         };
-        let on_contract = subjects.iter().filter(|subject| is_on_contract(subject) && !is_inside(subject)).count();
-        if on_contract == 0 || !self.can_change_state(function) {
-            return own.verdict();
-        }
-        if own == Checks::default() {
-            let unread = unread_writes(&self.harness, function);
-            if !unread.is_empty() {
-                let reason = format!("no test runs it, and no annotation reads {}", listed(&unread));
-                return Verdict::skipped("partly checked", reason, "add a test or an annotation for it");
-            }
-        }
-        Checks { annotations: own.annotations + on_contract, ..own }.verdict()
+        self.verdict_with(others, &annotations, &assertions)
     }
 
-    /// Whether a function is external, and no view.
-    fn can_change_state(&self, (source, span): SourceRange) -> bool {
-        let selector = self.harness.build.source(source).semantics.function_at(span).and_then(|node| node.selector);
-        let function = selector.and_then(|selector| self.harness.interface().by_selector(selector));
-        function.is_some_and(|function| function.can_change_state())
+    /// The counts of all checks, unless one is inconclusive or an oracle did not run.
+    fn verdict_with(&self, others: Checks, annotations: &[CheckVerdict], assertions: &[CheckVerdict]) -> Verdict {
+        let inconclusive = annotations.iter().chain(assertions).find_map(|it| Some((it.range, it.verdict.skip()?)));
+        if let Some(((source, span), skip)) = inconclusive {
+            let source = self.harness.build.source(source);
+            let reason = format!("{}:{}: {}", source.name, source.lines.line(span.start), skip.reason);
+            let label = Skip::PARTLY_CHECKED.to_owned();
+            return Verdict::Skipped(Skip { label, reason, kind: SkipKind::Check, ..skip.clone() });
+        }
+        if let Some(skip) = &self.skipped_oracles {
+            return Verdict::Skipped(skip.clone());
+        }
+        let held = |checks: &[CheckVerdict]| checks.iter().filter(|check| check.verdict.is_held()).count();
+        Checks { annotations: held(annotations), assertions: held(assertions), ..others }.verdict()
     }
 }
 

@@ -22,7 +22,6 @@ use bellwether_world::{
     input::print::{counted, listed},
 };
 use std::{
-    cell::LazyCell,
     collections::BTreeSet,
     sync::{Arc, Weak},
 };
@@ -30,15 +29,13 @@ use std::{
 const WAIT: &str = "let the fuzzer run longer";
 
 /// The verdict on a contract whose functions revert in its deployment.
-fn never_succeeded(reason: impl Into<String>) -> Verdict {
-    Verdict::Skipped(
-        Skip::new("partly fuzzed", reason, NeverSucceeded::REMEDY).of_kind(SkipKind::PartlyFuzzed).needing_setup(),
-    )
+fn never_succeeded(reason: impl Into<String>, functions: &[NeverSucceeded]) -> Verdict {
+    Verdict::Skipped(Skip::new(Skip::PARTLY_CHECKED, reason, NeverSucceeded::remedy(functions)).needing_setup())
 }
 
 /// The verdict on a contract with functions or tests that have not run to their end.
-fn partly_fuzzed(reason: impl Into<String>, remedy: &'static str) -> Verdict {
-    Verdict::Skipped(Skip::new("partly fuzzed", reason, remedy).of_kind(SkipKind::PartlyFuzzed))
+fn partly_checked(reason: impl Into<String>, remedy: &'static str) -> Verdict {
+    Verdict::Skipped(Skip::new(Skip::PARTLY_CHECKED, reason, remedy))
 }
 
 /// The verdict on code that is inconclusive because a test fails, and not because a check is missing.
@@ -50,7 +47,6 @@ impl ContractSurvey {
     /// The verdict on the contract, which has this number of findings at level warning or above.
     pub fn verdict(&self, findings: usize, tests: &Tests) -> Verdict {
         let functions = self.functions.iter().map(|function| function.definition).collect();
-        let annotations = LazyCell::new(|| self.annotations_so_far());
         let blame = Blame { contract: self, tests, functions };
         let failed = blame
             .violation(findings)
@@ -61,10 +57,7 @@ impl ContractSurvey {
         let failing = self.own_tests(tests).filter(|test| test.failure().is_some()).count() as u64;
         failed
             .or_else(|| (failing > 0).then(|| Verdict::Violated(counted(failing, "failing test"))))
-            .or_else(|| self.unchecked_annotation(&annotations, |_| true))
-            .or_else(|| self.unchecked_assertion(|_| true))
-            .or_else(|| self.skipped_oracles.clone().map(Verdict::Skipped))
-            .unwrap_or_else(|| self.once_confirmed(self.checks(tests, &annotations).verdict()))
+            .unwrap_or_else(|| self.verdict_of_checks(tests))
     }
 
     /// Whether a call of the contract fails in the way of a finding, which may be reported for another contract with that code.
@@ -99,26 +92,23 @@ impl ContractSurvey {
 
     /// The verdict on one of the contract's functions.
     pub fn function_verdict(&self, function: &FunctionSurvey, findings: usize, tests: &Tests) -> Verdict {
-        let annotations = LazyCell::new(|| self.annotations_so_far());
         let blame = Blame { contract: self, tests, functions: BTreeSet::from([function.definition]) };
-        let (source, span) = function.definition;
         blame
             .violation(findings)
             .or_else(|| self.internal_error.clone().map(Verdict::Skipped))
             .or_else(|| blame.doubt())
             .or_else(|| (!self.has_passed(function)).then(|| self.why_not_passed(function)))
-            .or_else(|| self.unchecked_annotation(&annotations, |it| it.range.0 == source && span.contains(it.subject)))
-            .or_else(|| self.unchecked_assertion(|(file, inner)| file == source && span.contains(inner)))
-            .or_else(|| self.skipped_oracles.clone().map(Verdict::Skipped))
-            .unwrap_or_else(|| self.once_confirmed(self.verdict_of_checks(function.definition, tests, &annotations)))
+            .unwrap_or_else(|| self.function_verdict_of_checks(function.definition, tests))
     }
 
     /// The functions that were not checked to the end, each with its name and the reason.
     pub fn unchecked_functions(&self) -> Vec<(String, String)> {
         let name = |function: &SourceRange| function_name(&self.harness.build, *function);
         let own = |function: &str| format!("{}.{function}", self.harness.compiled().name);
-        let never =
-            self.never_succeeded.iter().map(|it| (own(&it.function), format!("{it}: {}", NeverSucceeded::REMEDY)));
+        let never = self
+            .never_succeeded
+            .iter()
+            .map(|it| (own(&it.function), format!("{it}: {}", NeverSucceeded::remedy([it]))));
         never
             .chain(self.untried.iter().map(|it| (own(it), format!("no call has succeeded yet: {WAIT}"))))
             .chain(self.fork_gaps.iter().map(|(it, why)| (name(it), why.clone())))
@@ -137,27 +127,19 @@ impl ContractSurvey {
     }
 
     fn why_not_passed(&self, function: &FunctionSurvey) -> Verdict {
-        let needs_setup =
-            |label, reason: &str| Verdict::Skipped(Skip::new(label, reason, NeverSucceeded::REMEDY).needing_setup());
-        match (function.state, &function.always_reverted) {
+        let needs_setup = |reason: &str| Skip::new(Skip::NOT_REACHED, reason, NeverSucceeded::REMEDY).needing_setup();
+        Verdict::Skipped(match (function.state, &function.always_reverted) {
             _ if self.harness.build.semantics().is_disabled(function.definition) => {
-                Verdict::Skipped(Skip::new("disabled", "it reverts on every path", "").of_kind(SkipKind::Disabled))
+                Skip::new(Skip::SKIPPED, "it reverts on every path", "").of_kind(SkipKind::Disabled)
             }
-            (BlockState::Unreachable, _) => {
-                Verdict::skipped("cannot be reached (proved)", "no call of the contract leads here", "")
+            (BlockState::Unreachable, _) => Skip::new(Skip::NOT_REACHED, "no call of the contract can lead here", ""),
+            (BlockState::Open, _) => needs_setup("no call has entered it"),
+            _ if self.set_up.contains(&function.definition) => {
+                Skip::new(Skip::NOT_REACHED, "it ran only in `setUp()`", "")
             }
-            (BlockState::Open, _) => needs_setup("not reached yet", "no call has entered it"),
-            _ if self.set_up.contains(&function.definition) => Verdict::skipped(
-                "ran only in setUp()",
-                "a test's `setUp()` runs it, and no call of the fuzzer got through it",
-                "",
-            ),
-            (_, Some(reverted)) => {
-                let reason = format!("no call succeeded, and the first ended with {}", reverted.first);
-                needs_setup("every call reverted", &reason)
-            }
-            (_, None) => needs_setup("no successful call yet", "no call of the fuzzer got through it"),
-        }
+            (_, Some(reverted)) => needs_setup(&format!("every call reverted, the first with {}", reverted.first)),
+            (_, None) => needs_setup("no call has succeeded yet"),
+        })
     }
 
     /// An inconclusive verdict, if part of the contract was not exercised.
@@ -167,22 +149,22 @@ impl ContractSurvey {
         let fork_gap = self.functions.iter().find_map(|function| self.fork_gaps.get(&function.definition));
         Some(match &self.given_up {
             Some(why) if self.executions == 0 || self.succeeded == 0 => {
-                Verdict::Skipped(Skip::new("not fuzzed", why, "").of_kind(SkipKind::GivenUp))
+                Verdict::Skipped(Skip::new(Skip::NOT_FUZZED, why, "").of_kind(SkipKind::GivenUp))
             }
-            _ if self.executions == 0 => Verdict::skipped("not fuzzed yet", "it waits for its turn", WAIT),
-            _ if !not_run.is_empty() => partly_fuzzed(not_run.join(". "), ""),
-            _ if fork_gap.is_some() => partly_fuzzed(fork_gap?, ""),
-            _ if !never.is_empty() => never_succeeded(never),
+            _ if self.executions == 0 => Verdict::skipped(Skip::PENDING, "it waits for its turn", WAIT),
+            _ if !not_run.is_empty() => partly_checked(not_run.join(". "), ""),
+            _ if fork_gap.is_some() => partly_checked(fork_gap?, ""),
+            _ if !never.is_empty() => never_succeeded(never, &self.never_succeeded),
             _ if !self.untried.is_empty() => {
-                partly_fuzzed(format!("no call of {} has succeeded yet", listed(&self.untried)), WAIT)
+                partly_checked(format!("no call of {} has succeeded yet", listed(&self.untried)), WAIT)
             }
-            _ if self.succeeded == 0 && self.executions >= MANY_CALLS => never_succeeded("every call reverted"),
+            _ if self.succeeded == 0 && self.executions >= MANY_CALLS => never_succeeded("every call reverted", &[]),
             None if !self.is_entered && self.executions >= MANY_CALLS => Verdict::skipped(
-                "not fuzzed",
+                Skip::NOT_FUZZED,
                 "its address has other code, so no call ran its own",
                 "deploy it in a test's `setUp()`",
             ),
-            Some(why) => partly_fuzzed(why, ""),
+            Some(why) => partly_checked(why, ""),
             None => return None,
         })
     }
@@ -226,12 +208,9 @@ impl Blame<'_> {
             let label = format!("runs in {}", counted(run.len() as u64, "failing test"));
             Some(blamed(label, names(&run)))
         } else if !pending.is_empty() {
-            let is_searching = self.functions.iter().any(|function| self.contract.is_searching_assertion(*function));
-            let prefix = if is_searching { format!("{} · ", Skip::searching().label) } else { String::new() };
-            let label = format!("{prefix}waiting for {}", counted(pending.len() as u64, "test"));
-            Some(Verdict::skipped(label, format!("{} last passed before the edit", names(&pending)), ""))
+            Some(Verdict::skipped(Skip::PENDING, format!("{} last passed before the edit", names(&pending)), ""))
         } else if let Some((_, why)) = self.contract.fork_gaps.iter().find(|gap| self.functions.contains(gap.0)) {
-            Some(Verdict::skipped("not fully run", why, ""))
+            Some(Verdict::skipped(Skip::PARTLY_CHECKED, why, ""))
         } else {
             let (_, skip) = self.contract.unjudged.iter().find(|it| self.functions.contains(it.0))?;
             Some(Verdict::Skipped(skip.clone()))

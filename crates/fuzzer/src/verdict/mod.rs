@@ -1,8 +1,8 @@
-//! A [`Verdict`] is the result of fuzzing a function or a contract. Lenses, the status and every report render it, and
-//! only [`Checked::Held`] gets a check mark. [`Tests`] holds the results of the project's own tests, and the functions
-//! suspected of causing their failures.
+//! A [`CheckVerdict`] is the result of an assertion or an annotation, and [`Tests`] holds those of the project's own tests.
+//! Only these get a check mark. The [`Verdict`] on a function or a contract counts its checks, or says why it has no result.
 
 mod annotations;
+mod assertions;
 mod blame;
 mod checks;
 mod code;
@@ -14,9 +14,10 @@ pub use super::session::{
     panics::skip_for_panic,
     verdicts::{TestFailure, TestStatus, TestVerdict},
 };
-pub use annotations::AnnotationVerdict;
+
 pub use bellwether_oracle::proof::{Checked, Skip, SkipKind};
 pub use blame::judge_tests;
+pub use checks::UncheckedFunction;
 pub use history::History;
-pub use model::{Checks, Verdict, summary};
+pub use model::{CheckVerdict, Checks, Verdict, summary};
 pub use test_list::{Cause, Test, Tests};

@@ -1,12 +1,28 @@
 //! The types of a verdict.
 
 use bellwether_oracle::proof::Checked;
+use bellwether_source::compile::{SourceRange, Span};
 use bellwether_world::input::print::counted;
 use std::fmt;
 
 /// The result of fuzzing a function or a contract. A violation is a short summary: `1 finding`, `breaks 13 tests`.
 /// Code that ran without a finding, but has no [`Checks`], is `NotApplicable`.
 pub type Verdict = Checked<Checks, String>;
+
+/// The verdict on an assertion or an annotation. All annotations from one `#macro` are merged, keeping the worst verdict.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CheckVerdict {
+    /// Its text.
+    pub range: SourceRange,
+    /// The first character of the code that it is about.
+    pub subject: Span,
+    /// Whether it holds. An assertion that fails is `NotApplicable`, and has a finding.
+    pub verdict: Verdict,
+    /// How often it was put to the test and held. Zero if that is not known.
+    pub checks: u64,
+    /// Those times at which the call had changed state that an annotation reads.
+    pub changed: u64,
+}
 
 /// The checks that ran on some code and held.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

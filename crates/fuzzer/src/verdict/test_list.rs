@@ -37,7 +37,7 @@ pub struct Test {
     pub(super) first_run: Option<(Arc<Harness>, Arc<Sequence>)>,
 }
 
-/// The code that a passing test ran, apart from its `setUp()`. For an invariant, the code of the calls before it.
+/// The code that a test ran without failing, apart from its `setUp()`. For an invariant, the code of the calls before it.
 #[derive(Debug, Default)]
 pub(super) struct CheckedCode {
     pub(super) programs: BTreeSet<ProgramId>,

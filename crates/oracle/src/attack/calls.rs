@@ -1,7 +1,7 @@
 //! The calls from which attacks are built.
 
 use super::{
-    effects::{callee, is_user},
+    effects::callee,
     lab::Lab,
     roles::{ID_BITS, numbers},
 };
@@ -9,13 +9,11 @@ use crate::experiment::{Asset, Scenario, map_accounts};
 use alloy_primitives::{Address, U256, keccak256};
 use bellwether_world::{
     input::{CallId, CallTable, EnvStep, Field, FunctionKind, Transaction, Type, Value, takes_signature},
-    world::{STRANGER, is_actor, is_deployer, users},
+    world::{STRANGER, is_actor, is_deployer},
 };
 
 /// The most arguments of a call that are varied. Heuristic.
 const MAX_VARIED: usize = 12;
-/// The most accounts of a call that its short attacks replace. Heuristic.
-const MAX_ACCOUNTS: usize = 4;
 /// The most arguments that are tried as the amount, while it is not known. Heuristic.
 const MAX_GUESSES: usize = 2;
 
@@ -62,35 +60,6 @@ pub(crate) fn variants(table: &CallTable, call: &Transaction) -> impl Iterator<I
     others.take(MAX_VARIED)
 }
 
-/// The variants of a successful call that an attacker tries first. A stranger sends it, and so does its own sender if that is a
-/// user. All accounts in the arguments are the attacker's, except one in turn: that is another wallet, or the first sender.
-pub fn short_attacks(table: &CallTable, call: &Transaction) -> Vec<Transaction> {
-    let [wallet, .., stranger] = Vec::from_iter(users().filter(|user| *user != call.sender))[..] else {
-        return Vec::new();
-    };
-    let is_account = |(field, word): &(Field, U256)| {
-        field.leaf(table.function(call.call)) == Some(&Type::Address)
-            && table.at(Address::from_word((*word).into())).is_none()
-    };
-    let fields = Vec::from_iter(call.words(table).into_iter().filter(is_account).map(|(field, _)| field));
-    let mut attackers = vec![(stranger, vec![wallet, call.sender])];
-    attackers.extend(is_user(call.sender).then(|| (call.sender, vec![stranger])));
-
-    let mut attacks = vec![Transaction { sender: stranger, ..call.clone() }];
-    for (attacker, others) in attackers {
-        let mut own = Transaction { sender: attacker, ..call.clone() };
-        own.replace_words(table, |field, _| fields.contains(field).then(|| attacker.into_word().into()));
-        let pairs = fields.iter().take(MAX_ACCOUNTS).flat_map(|field| others.iter().map(move |other| (field, other)));
-        let varied = pairs.filter_map(|(field, other)| with_word(table, &own, field, other.into_word().into()));
-        for attack in [own.clone()].into_iter().chain(varied) {
-            if attack != *call && !attacks.contains(&attack) {
-                attacks.push(attack);
-            }
-        }
-    }
-    attacks
-}
-
 /// A batch whose first entry is the sender's own and empty, and whose second is in the victim's name. A check of the first entry
 /// alone lets it pass. `None` if the call has no batch that names an account.
 pub(super) fn behind_own_entry(lab: &Lab<'_>, call: &Transaction, victim: Address) -> Option<Transaction> {
@@ -116,7 +85,7 @@ pub(super) fn behind_own_entry(lab: &Lab<'_>, call: &Transaction, victim: Addres
 }
 
 /// The call with its sender in every account argument, then with the victim in each one in turn.
-pub(super) fn addressed(lab: &Lab<'_>, call: &Transaction, victim: Address) -> Vec<Transaction> {
+pub(crate) fn addressed(lab: &Lab<'_>, call: &Transaction, victim: Address) -> Vec<Transaction> {
     let table = &lab.harness.calls;
     // An empty address in a struct is an option that is not used, such as the hook of a pool.
     let is_unset = |(field, word): &(Field, U256)| {

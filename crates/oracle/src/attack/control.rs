@@ -8,7 +8,7 @@ use crate::{
 use bellwether_evm::{code::Stage, evm::Status};
 use bellwether_world::world::is_actor;
 
-pub const NOT_CHECKED: &str = "not fully checked";
+pub const NOT_CHECKED: &str = Skip::PARTLY_CHECKED;
 const REVIEW: &str = "review it by hand, or switch that oracle off";
 
 impl Lab<'_> {

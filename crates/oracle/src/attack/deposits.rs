@@ -24,14 +24,14 @@ pub(crate) struct SetupDeposit {
     pub(crate) contract: Address,
     pub(crate) asset: Asset,
     pub(crate) amount: U256,
-    pub(super) call: Transaction,
+    pub(crate) call: Transaction,
     /// The mapping and array entries that the deposit wrote, outside of its token.
     pub(crate) credits: Vec<(Address, U256)>,
     /// Whether the setup does nothing that may explain the deposit's loss, such as an order, a loan or a new price. A judge
     /// drops such calls from a sequence, but cannot drop them from a setup.
     pub(crate) is_at_rest: bool,
     /// The block of the deposit.
-    pub(super) made_at: Moment,
+    pub(crate) made_at: Moment,
 }
 
 /// Keeps the deposits of a world's planned setup, which may take long to run.
@@ -202,7 +202,7 @@ mod tests {
 
     /// A contract whose setup has one configured call. That credits its ether to the entry in slot 2^256 - 1.
     fn harness() -> Harness {
-        let bytecode = |code: &[u8]| Bytecode { code: code.to_vec().into(), links: Vec::new(), map: Vec::new() };
+        let bytecode = |code: &[u8]| Bytecode { code: code.to_vec().into(), ..Bytecode::default() };
         let source = Source {
             path: "/A.sol".into(),
             name: "A.sol".to_owned(),

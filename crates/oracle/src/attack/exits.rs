@@ -115,11 +115,6 @@ impl<'r> Position<'r> {
         }
     }
 
-    /// The most that the account can withdraw with one call, at once or after a lock period.
-    pub(crate) fn worth(&self, lab: &mut Lab<'_>) -> U256 {
-        waits().into_iter().filter_map(|wait| self.exits(lab, wait).pop()).map(|it| it.paid).max().unwrap_or_default()
-    }
-
     /// The best-paying call of each function, by rising payout. No call spends more of another asset than the account
     /// has gained.
     pub(crate) fn exits(&self, lab: &mut Lab<'_>, wait: EnvStep) -> Vec<Exit> {

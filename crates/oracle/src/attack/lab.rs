@@ -121,7 +121,7 @@ impl<'a> Lab<'a> {
             referral: None,
             proofs: Proofs::default(),
             free_runs: 0,
-            subject: Subject::main(&harness.calls),
+            subject: Subject::planned(&harness.calls, InstanceId::MAIN),
             subject_calls: BTreeMap::new(),
             creation: None,
             focused_calls: None,
@@ -237,6 +237,12 @@ impl<'a> Lab<'a> {
                 (self.creation.is_none() || start.has_code(self.subject.address))
                     && holds(self, &Scenario::new(start, scenario.calls.clone()))
             })
+    }
+
+    /// Whether the sequence starts as planned already, so that [`as_planned`](Self::as_planned) would only repeat an experiment.
+    pub(crate) fn starts_as_planned(&self) -> bool {
+        let setup = &self.sequence.setup;
+        self.creation.is_none() && (self.harness.has_fixed_setup() || setup == self.harness.planned_setup(setup))
     }
 
     /// The run of a scenario after interventions, if its last call succeeds.

@@ -2,16 +2,14 @@
 //! before it. A judge decides whether an attack shows a bug.
 
 use super::{
-    account_storage,
-    calls::{addressed, behind_own_entry, donation, leaves, moves, own, sent_by, sized, then, variants},
-    effects::{is_user, received, spent},
-    exits::{Exit, Position},
+    calls::{addressed, behind_own_entry, donation, leaves, moves, own, sized, variants},
+    effects::is_user,
     lab::Lab,
     ordinary::{Ordinary, UNIT},
 };
 use crate::experiment::{
     Asset,
-    Intervention::{Delay, Drop, Insert, React, Replace},
+    Intervention::{Delay, Drop, React, Replace},
     Run, Scenario, Select,
 };
 use alloy_primitives::{Address, B256, U256, keccak256};
@@ -26,8 +24,6 @@ use std::collections::BTreeSet;
 const BLOCKS: u8 = 8;
 /// Seconds between those blocks: odd, so that a bet on the timestamp loses in some.
 const SECONDS: u64 = 13;
-/// The most withdrawals that each account makes in a bank run. Heuristic.
-const MAX_WITHDRAWALS: usize = 2;
 
 /// The arguments of a call that it forwards, as indices into its [`leaves`].
 #[derive(Clone, Copy)]
@@ -235,97 +231,6 @@ impl Ordinary {
         }
         attacks
     }
-
-    /// If the last call is a withdrawal: others close their positions first, in several orders. The attacker copies the
-    /// sender's calls, early, late, or after the deployer has deposited a reward.
-    pub(crate) fn bank_runs(&self, lab: &mut Lab<'_>) -> Option<Vec<Scenario>> {
-        let victim = self.last().sender;
-        let (asset, due) = received(lab.runner.ledger(self.run.last()), victim)?;
-        if !account_storage::is_debited(victim, &self.run) {
-            return None;
-        }
-        let copied_calls = self.copied_victim_calls(lab, &self.scenario);
-        let (withdrawal, deposits) = copied_calls.split_last()?;
-
-        let deposits_late = self.behind(lab, &copied_calls);
-        let withdraws_first = self.behind(lab, std::slice::from_ref(withdrawal));
-        let deposits_early = lab.vary(&withdraws_first, &[Insert(0, deposits.to_vec())]);
-        let before_withdrawals = self.instead(lab, deposits);
-
-        let mut attacks = vec![deposits_late, deposits_early];
-        attacks.extend(self.after_all_exits(lab, before_withdrawals, asset));
-        attacks.extend(self.after_rewards(lab, asset, due));
-        Some(attacks)
-    }
-
-    /// The calls of the last sender in a scenario, sent by the attacker and for itself.
-    fn copied_victim_calls(&self, lab: &Lab<'_>, scenario: &Scenario) -> Vec<Transaction> {
-        let victim = self.last().sender;
-        let victim_calls = scenario.calls.iter().filter(|call| call.sender == victim);
-        victim_calls.map(|call| sent_by(&lab.harness.calls, call, self.attacker)).collect()
-    }
-
-    /// The victim's calls alone. Before its withdrawal, the deployer deposits a reward with each function that takes
-    /// one, and the attacker copies the victim's calls.
-    fn after_rewards(&self, lab: &mut Lab<'_>, asset: Asset, amount: U256) -> Vec<Scenario> {
-        let victim_alone = lab.vary(&self.scenario, &[Drop(Select::NotSentBy(self.last().sender))]);
-        let Some(run) = lab.success(&victim_alone, &[]) else { return Vec::new() };
-        let mut attacks = Vec::new();
-        for template in moves(lab, World::owner()) {
-            let reward = sized(lab, &template, amount);
-            let Some(reward_run) = lab.success(&run.last().scenario(), &[Replace(0, vec![reward.clone()])]) else {
-                continue;
-            };
-            let payment = spent(lab.runner.ledger(reward_run.last()), reward.sender);
-            if payment.is_some_and(|(paid_asset, _)| paid_asset == asset) {
-                let mut inserted = vec![reward];
-                inserted.extend(self.copied_victim_calls(lab, &victim_alone));
-                attacks.push(lab.vary(&victim_alone, &[Insert(victim_alone.last(), inserted)]));
-            }
-        }
-        attacks
-    }
-
-    /// Every other account makes up to two maximal withdrawals. The last sender then requests the full amount that it
-    /// could withdraw before.
-    fn after_all_exits(&self, lab: &mut Lab<'_>, mut scenario: Scenario, asset: Asset) -> Option<Scenario> {
-        let victim = self.last().sender;
-        let victim_exits = self.exits_after(lab, &scenario, victim, asset)?;
-        let full_withdrawal = victim_exits.into_iter().find(|exit| exit.call.call == self.last().call)?;
-
-        let mut others = BTreeSet::from_iter(scenario.calls.iter().map(|call| call.sender));
-        others.insert(World::owner());
-        others.extend(lab.setup_principals(asset).into_keys());
-        others.remove(&victim);
-        for account in others {
-            for _ in 0..MAX_WITHDRAWALS {
-                let exits = self.exits_after(lab, &scenario, account, asset)?;
-                let Some(longer) = with_largest_withdrawal(lab, &scenario, exits, asset) else { break };
-                scenario = longer;
-            }
-        }
-        Some(then(&scenario, &[full_withdrawal.call]))
-    }
-
-    /// An account's exits from the last call's contract after a scenario, by rising payout. `None` if the scenario
-    /// cannot be run.
-    fn exits_after(&self, lab: &mut Lab<'_>, scenario: &Scenario, account: Address, asset: Asset) -> Option<Vec<Exit>> {
-        let run = if scenario.calls.is_empty() { self.run.undone() } else { lab.runner.run(scenario)? };
-        let position = Position::of(lab, &run, account, self.last().call.target, asset);
-        Some(position.exits(lab, EnvStep::default()))
-    }
-}
-
-/// The scenario followed by the best-paying exit that pays out its sender's own claim, unlike a loan or a sweep.
-fn with_largest_withdrawal(lab: &mut Lab<'_>, scenario: &Scenario, exits: Vec<Exit>, asset: Asset) -> Option<Scenario> {
-    for exit in exits.into_iter().rev() {
-        let longer = then(scenario, &[exit.call]);
-        let Some(run) = lab.runner.run(&longer) else { continue };
-        if lab.pays_claim(run.last(), asset) {
-            return Some(longer);
-        }
-    }
-    None
 }
 
 /// The call with a role's id in each argument that can hold it, and each flag set. `None` if no argument can.
@@ -389,7 +294,7 @@ pub(crate) fn in_later_blocks(lab: &Lab<'_>, scenario: &Scenario, first: usize) 
     let mut scenarios = Vec::new();
     for blocks in 1..=BLOCKS {
         let block = BlockWords { prevrandao: Some(keccak256([blocks]).into()), ..BlockWords::default() };
-        let wait = EnvStep { seconds: SECONDS * u64::from(blocks), blocks: blocks.into(), block };
+        let wait = EnvStep { seconds: SECONDS * u64::from(blocks), blocks: blocks.into(), block, is_batched: false };
         let attack = Select::At((first..scenario.calls.len()).collect());
         scenarios.push(lab.vary(scenario, &[Delay(attack, EnvStep::default()), Delay(Select::At(vec![first]), wait)]));
     }

@@ -56,7 +56,11 @@ impl Roles {
         let role = self.functions.entry(call.call).or_insert_with(new);
         role.seen = role.seen.saturating_add(1);
         role.is_open |= is_user(call.sender);
-        role.mints = role.mints || transfers().any(|transfer| transfer.from.is_zero() && transfer.to == call.sender);
+        let is_bought = || {
+            !call.value.is_zero() || transfers().any(|transfer| transfer.from == call.sender && !transfer.to.is_zero())
+        };
+        role.mints = role.mints
+            || transfers().any(|transfer| transfer.from.is_zero() && transfer.to == call.sender) && !is_bought();
         let is_due = role.seen < KNOWN || role.seen.is_multiple_of(KNOWN);
         if if role.pays { is_due && *pays } else { is_due || *pays } {
             let moved = Vec::from_iter(transfers().map(|transfer| transfer.amount).chain(differences()));
@@ -85,7 +89,7 @@ impl Roles {
     }
 
     /// Whether a function of an instance was seen to move an asset out of a contract.
-    pub fn has_payout(&self, instance: InstanceId) -> bool {
+    pub(crate) fn has_payout(&self, instance: InstanceId) -> bool {
         self.functions.iter().any(|(call, function)| call.target == instance && function.pays)
     }
 

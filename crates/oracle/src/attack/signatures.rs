@@ -44,6 +44,17 @@ pub(crate) fn invalid(table: &CallTable, call: &Transaction) -> Transaction {
     invalid
 }
 
+/// The call with all its byte strings empty.
+pub(crate) fn without_signature(call: &Transaction) -> Transaction {
+    let mut unsigned = call.clone();
+    for value in leaves(&mut unsigned) {
+        if let Value::Bytes(bytes) = value {
+            bytes.clear();
+        }
+    }
+    unsigned
+}
+
 /// The last call of a run with two other values for each `r`. They recover accounts that the world does not know.
 pub(crate) fn forgeries(table: &CallTable, run: &Run) -> [Transaction; 2] {
     let is_r = |word: [u8; 32]| {

@@ -16,8 +16,9 @@ pub(crate) struct Subject<'a> {
 }
 
 impl<'a> Subject<'a> {
-    pub(super) fn main(table: &'a CallTable) -> Self {
-        Self { table, id: InstanceId::MAIN, address: table.main().address }
+    /// An instance that the setup deploys.
+    pub(crate) fn planned(table: &'a CallTable, id: InstanceId) -> Self {
+        Self { table, id, address: table.instance(id).address }
     }
 
     /// The subject at an address. `None` for a dependency, which has its own session, and for test code.

@@ -101,7 +101,7 @@ impl Balances {
         self.executor.as_ref().map_or(0, Executor::runs)
     }
 
-    fn read(
+    pub(super) fn read(
         &mut self,
         harness: &Harness,
         state: &Snapshot,
@@ -145,8 +145,10 @@ impl Balances {
     ) -> Option<U256> {
         let executor = self.executor.get_or_insert_with(|| harness.executor());
         executor.set_call_gas(READ_GAS);
-        let outcome = executor
-            .execute(state, &Call { sender, target, value: U256::ZERO, moment, gas_limit: None, scripted: None });
+        let outcome = executor.execute(
+            state,
+            &Call { sender, target, value: U256::ZERO, moment, gas_limit: None, is_batched: false, scripted: None },
+        );
         (outcome.status == Status::Success && outcome.output.len() == 32).then(|| U256::from_be_slice(&outcome.output))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{
     intervention::Intervention::Replace,
-    law::{Excuse, Law},
+    law::Law,
     run::Record,
     runner::Runner,
     term::{Change, Effect, Event, Place, Query, Term},
@@ -63,35 +63,8 @@ impl<'a, 'h> Conformance<'a, 'h> {
             let breach = law.breach(self.runner, self.record)?;
             let in_full = rule.in_full.as_ref().and_then(|condition| self.comparison(condition));
             let law = in_full.filter(|law| law.breach(self.runner, self.record).is_some()).unwrap_or(law);
-            Some((rule, Law { unless: self.limits(rule), ..law }, breach))
+            Some((rule, law, breach))
         })
-    }
-
-    /// The amounts that a rule demands success for because the token's own getters allow them, each with its getter.
-    fn limits(&mut self, rule: &Rule) -> Vec<Excuse> {
-        let Demand::SucceedsIf(condition) = &rule.demand else { return Vec::new() };
-        self.limits_in(condition).unwrap_or_default()
-    }
-
-    fn limits_in(&mut self, condition: &Expression) -> Option<Vec<Excuse>> {
-        match condition {
-            Expression::Binary("&&", sides) => {
-                Some(sides.iter().filter_map(|side| self.limits_in(side)).flatten().collect())
-            }
-            Expression::Old(inner) => self.in_old_state(|it| it.limits_in(inner)),
-            Expression::Binary("==" | "<=", sides) => {
-                let token = self.token();
-                let limit = self
-                    .term(&sides[1])
-                    .filter(|it| matches!(it, Term::Read(Place::Getter(query), 1) if query.contract == token))?;
-                Some(vec![Excuse {
-                    term: limit,
-                    below: self.number(&sides[0])?,
-                    reason: "A lower maximum is a valid fix.",
-                }])
-            }
-            _ => None,
-        }
     }
 
     fn in_old_state<T>(&mut self, read: impl FnOnce(&mut Self) -> T) -> T {

@@ -25,8 +25,7 @@ impl Event {
         let logs =
             call.outcome.logs.iter().filter(|log| log.address == contract && log.topics().first() == Some(&topic));
         let [log] = Vec::from_iter(logs)[..] else { return None };
-        let mut words = log.topics()[1..].iter().map(|it| &it[..]).chain(log.data.data.chunks_exact(32));
-        words.nth(at).map(U256::from_be_slice)
+        bellwether_evm::log_words(log).skip(1).nth(at)
     }
 
     /// Splits the arguments at the first array. In a log, the offsets of the second part are relative to that split.

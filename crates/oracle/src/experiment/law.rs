@@ -21,21 +21,13 @@ pub struct Law {
     pub bound: Term,
     /// What a test changes before the call.
     pub given: Vec<Change>,
-    pub unless: Vec<Excuse>,
-}
-
-/// A valid fix under which a law need not hold: a term is below a number.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Excuse {
-    pub term: Term,
-    pub below: U256,
-    /// The fix, as a sentence.
-    pub reason: &'static str,
+    /// A term that must not be zero for it to apply. A fix may move a variable, or reject a reentrant call.
+    pub only_if: Option<Term>,
 }
 
 impl Law {
     pub fn new(observed: Term, relation: Relation, bound: Term) -> Self {
-        Self { observed, relation, bound, given: Vec::new(), unless: Vec::new() }
+        Self { observed, relation, bound, given: Vec::new(), only_if: None }
     }
 
     pub fn equal(observed: Term, bound: Term) -> Self {

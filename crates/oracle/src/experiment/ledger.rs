@@ -32,7 +32,7 @@ pub enum Asset {
 }
 
 impl Asset {
-    pub(crate) fn name(self, harness: &Harness) -> String {
+    pub fn name(self, harness: &Harness) -> String {
         self.token().map_or_else(
             || "ether".to_owned(),
             |token| harness.name_of(token).map_or_else(|| "the token".to_owned(), |name| format!("`{name}`")),
@@ -50,7 +50,7 @@ impl Asset {
     }
 
     /// The token contract; `None` for ether.
-    pub(crate) fn token(self) -> Option<Address> {
+    pub fn token(self) -> Option<Address> {
         match self {
             Self::Ether => None,
             Self::Erc20(token) | Self::Erc721(token) | Self::Erc1155(token, _) => Some(token),
@@ -131,7 +131,7 @@ impl Ledger {
     }
 
     /// Records that a balance went from `before` to `after`.
-    pub(super) fn record(&mut self, asset: Asset, account: Address, before: U256, after: U256) {
+    pub(crate) fn record(&mut self, asset: Asset, account: Address, before: U256, after: U256) {
         let [before, after] = [before, after].map(|balance| Amount::from_raw(U512::from(balance)));
         self.add(asset, account, after - before);
     }

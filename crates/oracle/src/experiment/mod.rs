@@ -4,6 +4,7 @@
 mod access;
 mod access_table;
 mod balances;
+pub mod boundary;
 mod conformance;
 mod event;
 mod intervention;
@@ -25,7 +26,7 @@ pub use self::{
     access_table::{AccessProbe, AccessTable, Attempt},
     balances::Balances,
     intervention::map_accounts,
-    law::{Excuse, Law},
+    law::Law,
     ledger::{Amount, Asset, Ledger, Transfer, magnitude},
     observable::Divergence,
     relation::Relation,

@@ -7,11 +7,11 @@ use super::{
     run::{Record, Run},
     stub,
 };
-use alloy_primitives::{Address, B256, U256, map::HashMap};
+use alloy_primitives::{Address, B256, U256};
 use bellwether_evm::evm::{Call, CallTarget, Executor, Moment, Snapshot, Status, TEST_ADDRESS};
 use bellwether_world::{
     harness::{Action, Harness},
-    input::{CallId, Transaction},
+    input::Transaction,
 };
 use revm::context::result::HaltReason;
 use std::{cell::OnceCell, rc::Rc};
@@ -30,22 +30,12 @@ pub(crate) struct Runner<'a> {
     budget: u64,
     /// The gas used so far, excluding gas burnt by invalid instructions.
     gas: u64,
-    /// For each slot that a [step](Self::step) has read, the function that read it; `None` if several did.
-    readers: HashMap<(Address, U256), Option<CallId>>,
 }
 
 impl<'a> Runner<'a> {
     /// A runner that starts no run after `budget` transactions, `balanceOf` calls included.
     pub(crate) fn new(harness: &'a Harness, executor: Executor, budget: u64) -> Self {
-        Self {
-            harness,
-            executor,
-            balances: Balances::default(),
-            previous: None,
-            budget,
-            gas: 0,
-            readers: HashMap::default(),
-        }
+        Self { harness, executor, balances: Balances::default(), previous: None, budget, gas: 0 }
     }
 
     /// The transactions executed so far.
@@ -58,8 +48,13 @@ impl<'a> Runner<'a> {
         self.balances.unfunded
     }
 
+    /// The transactions executed so far, with a heavy one counted as several.
+    pub(crate) fn work(&self) -> u64 {
+        self.runs().max(self.gas / TRANSACTION_GAS)
+    }
+
     pub(crate) fn is_exhausted(&self) -> bool {
-        self.runs().max(self.gas / TRANSACTION_GAS) >= self.budget
+        self.work() >= self.budget
     }
 
     /// Runs a scenario; `None` if it has no call, an override is impossible or the budget is spent.
@@ -93,18 +88,12 @@ impl<'a> Runner<'a> {
             return None;
         }
         let call = self.harness.call(Action::Call(&transaction), before.moment());
-        let record = self.record(transaction, before.clone(), &call);
-        let function = record.transaction.call;
-        for read in &self.executor.observation().reads {
-            let reader = self.readers.entry((read.address, read.slot)).or_insert(Some(function));
-            *reader = reader.filter(|reader| *reader == function);
-        }
-        Some(record)
+        Some(self.record(transaction, before.clone(), &call))
     }
 
-    /// Whether a step of another function has read a slot.
-    pub(crate) fn is_read_beside(&self, function: CallId, slot: (Address, U256)) -> bool {
-        self.readers.get(&slot).is_some_and(|reader| *reader != Some(function))
+    /// An account's balance in a state.
+    pub(crate) fn holding(&mut self, state: &Snapshot, asset: Asset, holder: Address) -> Option<U256> {
+        self.balances.read(self.harness, state, state.moment(), asset, holder)
     }
 
     /// The state in which `holder` has `extra` more of an asset; `None` if no single slot holds its balance.
@@ -132,7 +121,15 @@ impl<'a> Runner<'a> {
     /// Whether a getter reverts.
     pub(super) fn reverts(&mut self, state: &Snapshot, contract: Address, data: Vec<u8>) -> bool {
         let (target, moment) = (CallTarget::Account(contract, data.into()), state.moment());
-        let call = Call { sender: TEST_ADDRESS, target, value: U256::ZERO, moment, gas_limit: None, scripted: None };
+        let call = Call {
+            sender: TEST_ADDRESS,
+            target,
+            value: U256::ZERO,
+            moment,
+            gas_limit: None,
+            is_batched: false,
+            scripted: None,
+        };
         self.executor.execute(state, &call).status == Status::Revert
     }
 

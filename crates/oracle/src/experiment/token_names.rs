@@ -107,6 +107,7 @@ impl TokenName {
                     value: U256::ZERO,
                     moment: state.moment(),
                     gas_limit: None,
+                    is_batched: false,
                     scripted: None,
                 };
                 let outcome = Some(executor.execute(state, &call)).filter(|it| it.status == Status::Success)?;

@@ -4,8 +4,17 @@
 use super::{
     forms::{Position, unpaid_calls},
     history::{History, Step},
+    readers::Readers,
 };
-use crate::attack::{Lab, calls::sent_by, exits::LONGEST_LOCK};
+use crate::{
+    attack::{
+        Lab,
+        calls::{by_outsider, sent_by},
+        effects::{dust, is_much_less},
+        exits::LONGEST_LOCK,
+    },
+    experiment::{Asset, magnitude},
+};
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
     input::{CallId, Transaction},
@@ -21,12 +30,24 @@ const MAX_ENABLING_FORMS: usize = 2;
 /// The enablers that a cash-out tries.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Enablers<'a> {
-    /// The account's own calls of these functions.
+    /// Those of `Own` that call these functions.
     Known(&'a BTreeSet<CallId>),
-    /// Any one call of the account.
+    /// Any one call of the account. If it has got nothing yet, also a switch of the owner, such as the end of a pause.
     Own,
+    /// Those of `Own`, until the account has got its deposits back.
+    UntilRepaid,
     /// Any two calls, also of the owner or of a stranger.
     Any,
+}
+
+/// The exits that a cash-out takes.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Exits<'a> {
+    All,
+    /// Those of these functions.
+    Known(&'a BTreeSet<CallId>),
+    /// All but the prizes and loans that any caller gets.
+    Claims,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -35,6 +56,7 @@ pub(crate) struct CashOut<'a> {
     from: u64,
     /// `None` if it takes only what is paid at once.
     enablers: Option<Enablers<'a>>,
+    exits: Exits<'a>,
 }
 
 /// How much a call is worth: first what pays back a deposit, then the amount.
@@ -42,15 +64,33 @@ type Worth = (bool, U256);
 
 impl<'a> CashOut<'a> {
     /// Takes what is paid in the present block.
-    pub(crate) const IMPATIENT: Self = Self { from: 0, enablers: None };
+    pub(crate) const IMPATIENT: Self = Self { from: 0, enablers: None, exits: Exits::All };
 
     /// Waits past every lock first. Histories with one start wait until the same time, so that interest cancels out.
     pub(crate) fn patient(history: &History, enablers: Enablers<'a>) -> Self {
-        Self { from: history.start_time + LONGEST_LOCK, enablers: Some(enablers) }
+        Self { from: history.start_time + LONGEST_LOCK, enablers: Some(enablers), exits: Exits::All }
     }
 
-    /// Lets the accounts leave. `None` if the lab's budget is spent.
+    /// The same cash-out with other exits.
+    pub(crate) fn through(self, exits: Exits<'a>) -> Self {
+        Self { exits, ..self }
+    }
+
+    /// Lets the accounts leave, for a limited number of rounds. `None` if the lab's budget is spent.
     pub(crate) fn run(self, lab: &mut Lab<'_>, history: &History, accounts: &[Address]) -> Option<History> {
+        let (end, _) = self.rounds(lab, history, accounts);
+        (!lab.runner.is_exhausted()).then_some(end)
+    }
+
+    /// Like `run`, but also `None` if the last round still pays back a deposit.
+    pub(crate) fn finish(self, lab: &mut Lab<'_>, history: &History, accounts: &[Address]) -> Option<History> {
+        let (end, has_ended) = self.rounds(lab, history, accounts);
+        (!lab.runner.is_exhausted() && (has_ended || !is_still_repaid(&end))).then_some(end)
+    }
+
+    /// The history after the rounds, and whether the last one has paid nothing.
+    fn rounds(self, lab: &mut Lab<'_>, history: &History, accounts: &[Address]) -> (History, bool) {
+        let first = history.steps.len();
         let mut history = history.clone();
         for _ in 0..MAX_ROUNDS {
             let length = history.steps.len();
@@ -59,14 +99,20 @@ impl<'a> CashOut<'a> {
             }
             if history.steps.len() == length {
                 for account in accounts {
-                    history = self.enabled_exit(lab, &history, *account).unwrap_or(history);
+                    let is_unpaid = history.steps[first..].iter().all(|step| !step.is_payout_to(*account));
+                    let is_repaid =
+                        !is_unpaid && history.assets().into_iter().all(|asset| !is_owed(&history, *account, asset));
+                    if is_repaid && matches!(self.enablers, Some(Enablers::UntilRepaid)) {
+                        continue;
+                    }
+                    history = self.enabled_exit(lab, &history, *account, is_unpaid).unwrap_or(history);
                 }
             }
             if history.steps.len() == length {
-                break;
+                return (history, true);
             }
         }
-        (!lab.runner.is_exhausted()).then_some(history)
+        (history, false)
     }
 
     /// Makes each exit once, the best first.
@@ -87,13 +133,19 @@ impl<'a> CashOut<'a> {
         let position = self.position(lab, history, account);
         let mut exits = Vec::new();
         for call in unpaid_calls(lab, account) {
-            if !lab.roles.may_reward(call.call) {
+            let is_tried = match self.exits {
+                Exits::Known(functions) => functions.contains(&call.call),
+                Exits::All | Exits::Claims => lab.roles.may_reward(call.call),
+            };
+            if !is_tried {
                 continue;
             }
             let mut forms = position.forms(lab, &call).into_iter();
             exits.extend(forms.find_map(|form| {
                 let next = self.past_lock(lab, history, time, &form)?;
-                Some((worth(history, next.last(), account)?, next))
+                let worth = worth(history, next.last(), account)?;
+                let is_taken = !matches!(self.exits, Exits::Claims) || is_claim(lab, history, next.last());
+                is_taken.then_some((worth, next))
             }));
         }
         exits.sort_by(|(one, _), (other, _)| other.cmp(one));
@@ -104,26 +156,28 @@ impl<'a> CashOut<'a> {
         let position = Position::of(history, account);
         match self.enablers {
             None | Some(Enablers::Known(_)) => position,
-            Some(Enablers::Own | Enablers::Any) => position.with_shown(lab, history, account),
+            Some(Enablers::Own | Enablers::UntilRepaid | Enablers::Any) => position.with_shown(lab, history, account),
         }
     }
 
-    /// Makes a call at a time, or when its guard opens.
+    /// Makes a call at a time. A patient cash-out also waits until its guard opens.
     fn past_lock(self, lab: &mut Lab<'_>, history: &History, time: u64, call: &Transaction) -> Option<History> {
-        match history.then(lab, history.at(time, call)) {
-            Ok(next) => Some(next),
-            Err(refusal) => history.then(lab, history.at(self.enablers.and(refusal.opens_at)?, call)).ok(),
-        }
+        let call = history.at(time, call);
+        if self.enablers.is_some() { history.then_or_later(lab, &call) } else { history.then(lab, call) }
     }
 
     /// The history after the enablers and the exit that are worth most.
-    fn enabled_exit(self, lab: &mut Lab<'_>, history: &History, account: Address) -> Option<History> {
-        let depth = if matches!(self.enablers?, Enablers::Any) { 2 } else { 1 };
+    fn enabled_exit(self, lab: &mut Lab<'_>, history: &History, account: Address, is_unpaid: bool) -> Option<History> {
+        let enablers = self.enablers?;
+        let depth = if matches!(enablers, Enablers::Any) { 2 } else { 1 };
+        let calls = self.enabling_calls(lab, account, is_unpaid);
+        let mut readers = Readers::default();
         let mut enabled = vec![history.clone()];
         for _ in 0..depth {
-            enabled = enabled.iter().flat_map(|history| self.enable(lab, history, account)).collect();
-            // Pairs of unrelated calls, such as setters, would use up the budget.
-            enabled.retain(|history| depth == 1 || may_enable(lab, history.last()));
+            enabled =
+                enabled.iter().flat_map(|history| self.enable(lab, history, account, &calls, &mut readers)).collect();
+            // Unrelated calls, such as setters and approvals, would use up the budget.
+            enabled.retain(|history| matches!(enablers, Enablers::Known(_)) || readers.may_enable(history.last()));
             let mut exits = Vec::new();
             for history in &enabled {
                 // A guard may compare the time that has passed, and so not show when it opens.
@@ -137,33 +191,52 @@ impl<'a> CashOut<'a> {
         None
     }
 
-    /// The histories after each call that may enable an exit of an account.
-    fn enable(self, lab: &mut Lab<'_>, history: &History, account: Address) -> Vec<History> {
+    /// The calls that may enable an exit of an account.
+    fn enabling_calls(self, lab: &mut Lab<'_>, account: Address, is_unpaid: bool) -> Vec<Transaction> {
         let mut calls = unpaid_calls(lab, account);
-        match self.enablers {
-            Some(Enablers::Known(known)) => calls.retain(|call| known.contains(&call.call)),
-            Some(Enablers::Any) => {
-                let restricted = unpaid_calls(lab, World::owner()).into_iter();
-                let for_account = restricted.map(|call| sent_by(&lab.harness.calls, &call, account));
-                let by_stranger =
-                    Vec::from_iter(calls.iter().map(|call| Transaction { sender: STRANGER, ..call.clone() }));
-                calls.extend(for_account.map(|call| Transaction { sender: World::owner(), ..call }).chain(by_stranger));
-            }
-            _ => {}
+        let of_owner = unpaid_calls(lab, World::owner()).into_iter();
+        if matches!(self.enablers, Some(Enablers::Any)) {
+            let for_account = of_owner.map(|call| sent_by(&lab.harness.calls, &call, account));
+            let by_stranger = Vec::from_iter(calls.iter().map(|call| Transaction { sender: STRANGER, ..call.clone() }));
+            calls.extend(for_account.map(|call| Transaction { sender: World::owner(), ..call }).chain(by_stranger));
+        } else if is_unpaid {
+            calls.extend(of_owner.filter(|call| call.arguments.iter().all(|argument| argument.as_bool().is_some())));
         }
+        if let Some(Enablers::Known(known)) = self.enablers {
+            calls.retain(|call| known.contains(&call.call));
+        }
+        calls
+    }
+
+    /// The histories after each of these calls that has an effect, and costs nothing.
+    fn enable(
+        self,
+        lab: &mut Lab<'_>,
+        history: &History,
+        account: Address,
+        calls: &[Transaction],
+        readers: &mut Readers,
+    ) -> Vec<History> {
         if calls.is_empty() {
             return Vec::new();
         }
         let position = self.position(lab, history, account);
         let mut enabled = Vec::<History>::new();
         for call in calls {
-            let mut forms = position.forms(lab, &call);
-            if matches!(self.enablers, Some(Enablers::Any)) {
-                forms.extend(flipped(&call));
+            let mut forms = position.forms(lab, call);
+            if call.sender != account || matches!(self.enablers, Some(Enablers::Any)) {
+                forms.extend(flipped(call));
             }
             let limit = enabled.len() + MAX_ENABLING_FORMS;
             for form in forms {
-                let Some(next) = self.past_lock(lab, history, self.from, &form) else { continue };
+                let next = self.past_lock(lab, history, self.from, &form);
+                // The first of two enablers need not concern an exit.
+                if matches!(self.enablers, Some(Enablers::Any))
+                    || form.sender == account && lab.roles.may_reward(form.call)
+                {
+                    readers.add(lab, form.call);
+                }
+                let Some(next) = next else { continue };
                 let is_new = |next: &History| enabled.iter().all(|known| !known.state.changes(&next.state).is_empty());
                 // Somebody else's deposit may pay the account, but is no way out.
                 let is_free =
@@ -187,13 +260,43 @@ pub(crate) fn exit(
     account: Address,
     call: Transaction,
 ) -> Option<(Worth, History)> {
-    let next = history.then(lab, call).ok()?;
+    let next = history.then(lab, call)?;
     Some((worth(history, next.last(), account)?, next))
 }
 
-/// Whether a step can change what another function does: it makes an id, or writes a slot that one has read.
-fn may_enable(lab: &Lab<'_>, step: &Step) -> bool {
-    !step.ids.is_empty() || step.writes.iter().any(|slot| lab.runner.is_read_beside(step.call.call, *slot))
+/// The most of an asset that an account can take out, at once or after every lock. It uses no enabler, with which it could take
+/// back what was taken from it.
+pub(crate) fn withdrawable(
+    lab: &mut Lab<'_>,
+    history: &History,
+    account: Address,
+    asset: Asset,
+    exits: Exits<'_>,
+) -> Option<U256> {
+    let mut most = U256::ZERO;
+    for cash_out in [CashOut::IMPATIENT, CashOut::patient(history, Enablers::Known(&BTreeSet::new()))] {
+        let end = cash_out.through(exits).run(lab, history, &[account])?;
+        most = most.max(end.paid_since(history.steps.len(), asset, &[account]));
+    }
+    Some(most)
+}
+
+/// Whether the last step pays its sender more than dust of an asset that it is still owed.
+fn is_still_repaid(history: &History) -> bool {
+    let account = history.last().call.sender;
+    history.last().gains(account).any(|(asset, amount)| amount > dust(U256::ZERO) && is_owed(history, account, asset))
+}
+
+/// Whether an account has got back much less of an asset than it has paid in.
+fn is_owed(history: &History, account: Address, asset: Asset) -> bool {
+    let (paid, net) = (history.paid_since(0, asset, &[account]), history.ledger.change(asset, account));
+    net.is_negative() && is_much_less(paid, paid.saturating_add(magnitude(net)))
+}
+
+/// Whether the exit after a history debits an entry, or pays an outsider nothing.
+fn is_claim(lab: &mut Lab<'_>, history: &History, exit: &Step) -> bool {
+    let copy = by_outsider(&lab.harness.calls, &exit.call);
+    exit.debits || history.then(lab, copy).is_none_or(|copied| !copied.last().is_payout_to(STRANGER))
 }
 
 /// `None` if the step after a history is no exit of the account.

@@ -2,7 +2,7 @@
 
 use super::{
     forms::{Position, subject_calls},
-    history::{Context, History, Step},
+    history::{Context, History, Step, is_hash},
 };
 use crate::{
     attack::{ID_BITS, Lab},
@@ -20,9 +20,9 @@ use rand::{
 use rand_chacha::ChaCha8Rng;
 use std::collections::{BTreeMap, BTreeSet};
 
-const DAY: u64 = 86_400;
 /// Waits, and arguments that may be durations.
-const DURATIONS: [u64; 6] = [3_600, DAY, 7 * DAY, 30 * DAY, 100 * DAY, 400 * DAY];
+const DURATIONS: [u64; 6] =
+    [3_600, EnvStep::DAY, 7 * EnvStep::DAY, 30 * EnvStep::DAY, 100 * EnvStep::DAY, 400 * EnvStep::DAY];
 /// First deposits: 100 and 1 of a token with 18 decimals, and 1,000 of one with 6.
 const DEPOSITS: [U256; 4] = uint!([
     100_000_000_000_000_000_000_U256,
@@ -41,6 +41,8 @@ const MAX_RELATED_SLOTS: usize = 4_096;
 #[derive(Debug)]
 pub(super) struct Draw {
     pub(super) rng: ChaCha8Rng,
+    /// The function of the latest call that was added to a history.
+    pub(super) last_function: Option<CallId>,
     /// Calls that had an effect.
     examples: BTreeMap<CallId, Vec<Transaction>>,
     /// How often an account has tried a function after two others.
@@ -64,6 +66,7 @@ impl Draw {
     pub(super) fn new(rng: ChaCha8Rng) -> Self {
         Self {
             rng,
+            last_function: None,
             examples: BTreeMap::new(),
             tries: BTreeMap::new(),
             related: BTreeSet::new(),
@@ -101,12 +104,9 @@ impl Draw {
             *self.tries.entry((context, sender, template.call)).or_default() += 1;
             for _ in 0..ATTEMPTS {
                 let call = self.vary(lab, template, &numbers, accounts);
-                let next = history.then(lab, call.clone()).or_else(|refusal| match refusal.opens_at {
-                    Some(time) => history.then(lab, history.at(time, &call)),
-                    None => Err(refusal),
-                });
-                let Ok(next) = next else { continue };
-                if !next.last().writes.is_empty() || next.last().ledger.entries().next().is_some() {
+                let Some(next) = history.then_or_later(lab, &call) else { continue };
+                if next.last().has_effect() {
+                    self.last_function = Some(call.call);
                     self.remember(lab, next.last());
                     return Some((next, lab.runner.executor.observation().path));
                 }
@@ -121,7 +121,7 @@ impl Draw {
     }
 
     /// Learns from the step that the lab has just run.
-    fn remember(&mut self, lab: &Lab<'_>, step: &Step) {
+    pub(super) fn remember(&mut self, lab: &Lab<'_>, step: &Step) {
         if step.ledger.entries().next().is_some() || step.writes.iter().any(|slot| self.related_slots.contains(slot)) {
             self.related.insert(step.call.call);
         }
@@ -161,6 +161,7 @@ impl Draw {
                     accounts.choose(&mut self.rng).map(|account| account.into_word().into())
                 }
                 Some(Type::Bool) => Some(U256::from(self.rng.random_bool(0.5))),
+                Some(Type::FixedBytes(32)) => self.hash(numbers),
                 Some(Type::Uint(bits)) => {
                     let is_amount = lab.roles.amount(call.call) == Some(&field);
                     Some(self.number(numbers, word, *bits, is_amount, is_ordinary))
@@ -184,6 +185,7 @@ impl Draw {
         if is_ordinary && self.rng.random_ratio(3, 4) {
             return match word {
                 _ if is_small => self.id(numbers).unwrap_or(word),
+                _ if is_hash(word) => self.hash(numbers).unwrap_or(word),
                 _ if numbers.payments.contains(&word) || word.bit_len() > 48 && may_be_amount => self.amount(numbers),
                 _ => word,
             };
@@ -221,12 +223,14 @@ impl Draw {
         ids.choose(&mut self.rng).copied()
     }
 
+    /// Mostly a hash that a call of the sender has made, if there is one.
+    fn hash(&mut self, numbers: &Numbers) -> Option<U256> {
+        let hashes = Vec::from_iter(numbers.own.ids.iter().copied().filter(|id| is_hash(*id)));
+        let hash = *hashes.choose(&mut self.rng)?;
+        self.rng.random_ratio(3, 4).then_some(hash)
+    }
+
     fn duration(&mut self) -> u64 {
         DURATIONS[self.rng.random_range(0..DURATIONS.len())]
     }
-}
-
-/// Whether an amount is one of the first deposits, or a half or a quarter of one.
-pub(crate) fn is_ordinary_deposit(amount: U256) -> bool {
-    DEPOSITS.iter().any(|deposit| (0..3_usize).any(|halvings| *deposit >> halvings == amount))
 }

@@ -113,7 +113,9 @@ fn is_tested_for_sign(wrapped: &Run, wrap: &Wrap) -> bool {
         _ => false,
     };
     let mut in_source = wrapped.branches.iter().filter(|branch| branch.in_source);
-    wrap.kind == OperationKind::Subtract && !wrap.ty.signed && in_source.any(asks_if_negative)
+    // A loop that counts down compares `n - 1` with `n`, which is zero by chance.
+    let is_unsigned_difference = wrap.kind == OperationKind::Subtract && !wrap.ty.signed;
+    is_unsigned_difference && wrap.operands != [U256::ZERO, U256::ONE] && in_source.any(asks_if_negative)
 }
 
 /// Whether the first branch that the runs take differently is an overflow check: it compares the result with an operand.

@@ -16,8 +16,8 @@ use alloy_primitives::{Address, U256};
 use bellwether_source::compile::SourceId;
 use bellwether_world::{
     harness::Harness,
-    input::{Field, Function, FunctionKind, Parameter, Transaction, Type, Value},
-    world::{World, is_actor},
+    input::{Field, Function, FunctionKind, Instance, Origin, Parameter, Transaction, Type, Value, packed::has_part},
+    world::{World, is_actor, is_deployer},
 };
 use std::collections::BTreeSet;
 
@@ -32,6 +32,10 @@ pub(crate) fn needed(lab: &mut Lab<'_>, violation: &Violation, proof: &Proof, is
     if !proof.level().is_serious() || proof.blame.is_some() || lab.runner.is_exhausted() {
         return None;
     }
+    let calls = proof.attack.as_ref().unwrap_or(&lab.sequence.transactions);
+    if !is_check && is_permitted_by_stand_in(lab, calls) {
+        return Some(Assumption::PermittedByStandIn);
+    }
     if needs_only_dependencies(lab, proof.attack.as_deref(), violation) {
         return Some(Assumption::OnlyDependencies);
     }
@@ -44,8 +48,23 @@ pub(crate) fn needed(lab: &mut Lab<'_>, violation: &Violation, proof: &Proof, is
         Grounds::Wraps(_) => needed_by_overflow(lab, violation),
         _ => None,
     };
-    let calls = proof.attack.as_ref().unwrap_or(&lab.sequence.transactions);
     of_arithmetic.or_else(|| unrealistic_answers(lab, calls, violation))
+}
+
+/// Whether an unprivileged account's last call asks a stand-in about that account, and gets a yes or a role.
+fn is_permitted_by_stand_in(lab: &mut Lab<'_>, calls: &[Transaction]) -> bool {
+    let Some(last) = calls.last().filter(|last| !is_deployer(last.sender)) else { return false };
+    let table = &lab.harness.calls;
+    let Some(run) = lab.scenario_of(calls.to_vec()).and_then(|scenario| lab.runner.run(&scenario)) else {
+        return false;
+    };
+    let is_authority = |instance: &Instance| instance.origin == Origin::StandIn && !instance.interface.is_token();
+    let is_yes = |word: &[u8]| (1..=8).contains(&U256::from_be_slice(word).bit_len());
+    run.calls.iter().any(|call| {
+        table.at(call.target).is_some_and(|id| is_authority(table.instance(id)))
+            && has_part(&call.input, &last.sender[..])
+            && call.output.get(..32).is_some_and(is_yes)
+    })
 }
 
 fn needed_by_failed_check(lab: &mut Lab<'_>, violation: &Violation) -> Option<Assumption> {
@@ -71,7 +90,8 @@ fn needed_by_overflow(lab: &mut Lab<'_>, violation: &Violation) -> Option<Assump
     if needs_extreme_setup(lab, violation) {
         return Some(Assumption::ExtremeSetup);
     }
-    needs_arbitrary_numbers(lab, violation).then_some(Assumption::ArbitraryNumbers)
+    (needs_arbitrary_numbers(lab, violation) || needs_made_up_record(lab, violation))
+        .then_some(Assumption::ArbitraryNumbers)
 }
 
 /// Whether a violation is in a dependency, and needs no call of the project's own code. The project has no line to fix then.
@@ -156,12 +176,32 @@ fn realistic_word(function: &Function, field: &Field, word: U256, violation: &Vi
 /// Whether the violation disappears once every stub returns 1e18 for each number. A stub's zeros and fuzzed values say
 /// nothing about the real contract.
 fn needs_arbitrary_numbers(lab: &mut Lab<'_>, violation: &Violation) -> bool {
+    holds_with_answers(lab, violation, sets_stub_number, UNIT)
+}
+
+/// Whether the violation disappears once every stub's struct is empty. Such a record is the state of another protocol, which
+/// only earlier calls of the contract may fill.
+fn needs_made_up_record(lab: &mut Lab<'_>, violation: &Violation) -> bool {
+    let sets_record = |function: &Function| {
+        function.kind == FunctionKind::Answer
+            && matches!(function.inputs[..], [Parameter { ty: Type::Tuple { .. }, .. }])
+    };
+    holds_with_answers(lab, violation, sets_record, U256::ZERO)
+}
+
+/// Whether the sequence has no violation if the chosen answers of stubs have one number throughout.
+fn holds_with_answers(
+    lab: &mut Lab<'_>,
+    violation: &Violation,
+    is_chosen: fn(&Function) -> bool,
+    number: U256,
+) -> bool {
     let table = &lab.harness.calls;
     let mut calls = Vec::new();
     for &call in table.calls() {
-        if sets_stub_number(table.function(call)) {
+        if is_chosen(table.function(call)) {
             let mut answer = Transaction::with_nothing(call, World::owner(), table);
-            map_amounts(table, &mut answer, |_| UNIT);
+            map_amounts(table, &mut answer, |_| number);
             calls.push(answer);
         }
     }
@@ -170,7 +210,7 @@ fn needs_arbitrary_numbers(lab: &mut Lab<'_>, violation: &Violation) -> bool {
     }
 
     for transaction in &lab.sequence.transactions {
-        if !sets_stub_number(table.function(transaction.call)) {
+        if !is_chosen(table.function(transaction.call)) {
             calls.push(transaction.clone());
         }
     }

@@ -7,13 +7,13 @@ use crate::{
         senders::{ROLES, Role, recast},
     },
     experiment::{Divergence, Intervention, Run, Scenario, Select},
-    proof::{Assumption, Counterfactual, Violation},
+    proof::{Counterfactual, Violation},
 };
 use alloy_primitives::{Address, address};
 use bellwether_evm::evm::{FailureKind, Snapshot};
 use bellwether_world::{
     harness::Harness,
-    input::{Instance, Origin, Transaction, packed::has_part},
+    input::{Origin, Transaction, packed::has_part},
     world::{STRANGERS_CONTRACT, is_deployer, users},
 };
 
@@ -54,24 +54,8 @@ pub(crate) fn unprivileged_operation(lab: &mut Lab<'_>, violation: &Violation) -
         return Strangers::default();
     };
     lab.record(proof);
-    if is_permitted_by_stand_in(lab, &unprivileged_attack.attack) {
-        lab.assume(Assumption::PermittedByStandIn);
-    }
-    unprivileged_attack
-}
 
-/// Whether the last call asks a stand-in about its sender, and gets a yes.
-fn is_permitted_by_stand_in(lab: &mut Lab<'_>, attack: &[Transaction]) -> bool {
-    let Some(run) = lab.scenario_of(attack.to_vec()).and_then(|scenario| lab.runner.run(&scenario)) else {
-        return false;
-    };
-    let (table, sender) = (&lab.harness.calls, run.last().transaction.sender);
-    let is_authority = |instance: &Instance| instance.origin == Origin::StandIn && !instance.interface.is_token();
-    run.calls.iter().any(|call| {
-        table.at(call.target).is_some_and(|id| is_authority(table.instance(id)))
-            && has_part(&call.input, &sender[..])
-            && call.output.iter().any(|byte| *byte != 0)
-    })
+    unprivileged_attack
 }
 
 /// Like `unprivileged`, for an attack that may need another user's calls.

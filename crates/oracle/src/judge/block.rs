@@ -346,7 +346,14 @@ fn sweep(lab: &mut Lab<'_>, mover: Mover, token: Option<Address>, records: &[Rc<
     } else {
         2
     };
-    if !ACTORS.iter().any(|actor| count_changes(&payouts, actor.address) >= needed_changes) {
+    let alternates = |account| {
+        let changes = count_changes(&payouts, account);
+        // A period that opens and closes again has two deadlines.
+        let is_period =
+            changes == 2 && payouts.values().next().is_some_and(|first| !first.recipients.contains(&account));
+        changes >= needed_changes && (is_hashed || !is_period)
+    };
+    if !ACTORS.iter().any(|actor| alternates(actor.address)) {
         return None;
     }
     let moved = nearest_difference(&payouts, token)?;

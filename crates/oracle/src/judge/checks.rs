@@ -235,7 +235,7 @@ fn passed_numbers(table: &CallTable, call: &Transaction) -> Vec<U256> {
     let function = table.function(call.call);
     if function.kind == FunctionKind::Fallback {
         let calldata = call.calldata(table);
-        return calldata.get(4..).unwrap_or_default().chunks_exact(32).map(U256::from_be_slice).collect();
+        return bellwether_evm::abi_words(calldata.get(4..).unwrap_or_default()).collect();
     }
     let mut words = call.words(table);
     words.retain(|(field, _)| matches!(field.leaf(function), Some(Type::Uint(_) | Type::Int(_))));
@@ -301,7 +301,7 @@ pub(crate) fn has_made_up_operand(lab: &mut Lab<'_>) -> Option<bool> {
 
     let last_success = run.calls.iter().rfind(|call| call.success)?;
     let is_made_up = is_actor(last_success.target) || lab.harness.calls.is_stand_in(last_success.target);
-    let returns_operand = last_success.output.chunks_exact(32).any(|word| U256::from_be_slice(word) == smaller_operand);
+    let returns_operand = bellwether_evm::abi_words(&last_success.output).any(|word| word == smaller_operand);
     Some(is_made_up && returns_operand)
 }
 

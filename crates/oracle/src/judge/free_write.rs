@@ -168,7 +168,7 @@ pub(super) fn ignores_sender(lab: &mut Lab<'_>, run: &Run) -> bool {
 }
 
 /// The variables that the last call moves by one of its arguments.
-fn shifted(lab: &Lab<'_>, run: &Run) -> Vec<Variable> {
+pub(super) fn shifted(lab: &Lab<'_>, run: &Run) -> Vec<Variable> {
     let amounts = numbers(&lab.harness.calls, &run.last().transaction);
     let changes = run.last().before.changes(run.end()).into_iter();
     let by_argument = changes.filter(|(.., old, new)| amounts.iter().any(|(_, amount)| *amount == old.abs_diff(*new)));

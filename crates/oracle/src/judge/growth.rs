@@ -15,9 +15,8 @@ use crate::{
     proof::{Assumption, Checked::Violated, Proof},
 };
 use alloy_primitives::U256;
+use bellwether_evm::evm::TRANSACTION_GAS_CAP;
 
-/// The most gas that a mainnet transaction may use (EIP-7825).
-const TRANSACTION_GAS: u64 = 1 << 24;
 /// The gas of one more cold storage read.
 const MIN_GROWTH: u64 = 2_100;
 /// The maximum number of earlier calls that are repeated. Heuristic.
@@ -43,11 +42,11 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgem
             is_measured = true;
             let growth = once.checked_sub(run.last().outcome.gas).filter(|it| *it >= MIN_GROWTH)?;
             // Repeat often enough to hit a small cap on the length.
-            let times = (TRANSACTION_GAS / 4 / growth).clamp(2, 16);
+            let times = (TRANSACTION_GAS_CAP / 4 / growth).clamp(2, 16);
             (gas(times as usize)? >= once + (times - 1) * growth / 2).then_some((at, growth))
         });
         let Some((at, growth)) = growing else { return HELD.filter(|_| is_measured) };
-        let calls = TRANSACTION_GAS.saturating_sub(run.last().outcome.gas).div_ceil(growth);
+        let calls = TRANSACTION_GAS_CAP.saturating_sub(run.last().outcome.gas).div_ceil(growth);
         let name = &table.function(scenario.calls[at].call).name;
         let loss = format!(
             "Each call of `{name}` adds {growth} gas to it. After {calls} more, no transaction can pay for it."

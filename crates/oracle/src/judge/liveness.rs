@@ -1,4 +1,5 @@
-//! Liveness: after an unprivileged account's calls, a call that worked reverts or pays less, however long its sender waits.
+//! Liveness: after an unprivileged account's calls, a call that worked reverts, however long its sender waits. That call need not
+//! be an exit, so these judges compare no cash-outs.
 
 use super::{
     interference::Interference,
@@ -9,13 +10,13 @@ use crate::{
     attack::{
         Lab, account_storage,
         calls::{by_outsider, moves, sent_by, sized, variants},
-        effects::{callee, has_effect, is_plain, is_user, panics, received, spent},
-        exits::{Position, waits},
+        effects::{callee, has_effect, is_plain, is_user, received, spent},
+        exits::waits,
     },
     experiment::{
         Asset, Change,
         Intervention::{self, Drop, Insert, React, Replace},
-        Law, Override, Run, Scenario, Select, magnitude,
+        Law, Override, Run, Scenario, Select,
     },
     proof::{Checked::Violated, Proof},
 };
@@ -32,11 +33,11 @@ use bellwether_world::{
 const DONATION: &str = "a donation blocks this function";
 const NO_EXACT_BALANCE: &str = "Anyone can raise a balance, so do not require an exact one.";
 
-/// The last call reverts or pays less because of calls that cost the attacker next to nothing.
+/// The last call reverts because of calls that cost the attacker next to nothing.
 pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
     judged(lab, |lab| {
         let table = &lab.harness.calls;
-        let is_harmed = |lab: &mut Lab<'_>, it: &Interference| !it.run.succeeded() || it.shortfall(lab).is_some();
+        let is_harmed = |_: &mut Lab<'_>, it: &Interference| !it.run.succeeded();
         let found = Interference::of(lab, scenario)?;
         if !is_harmed(lab, &found) {
             return HELD;
@@ -52,8 +53,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
                 .records
                 .iter()
                 .all(|record| record.transaction.env == EnvStep::default() && !lab.is_setting(record));
-        let (law, title, loss) =
-            is_fair.then(|| lost_deposit(lab, &found).or_else(|| shutdown(lab, scenario, &found)))??;
+        let (law, title, loss) = is_fair.then(|| shutdown(lab, scenario, &found))??;
         let anyone = Vec::from_iter(
             found.positions.iter().map(|at| Replace(*at, vec![by_outsider(table, &scenario.calls[*at])])),
         );
@@ -65,36 +65,11 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
     })
 }
 
-/// The victim asks for no more than its own deposit, gets less, and no function pays it the rest.
-fn lost_deposit(lab: &mut Lab<'_>, found: &Interference) -> Option<(Law, &'static str, String)> {
-    let Interference { attacker, victim, ref run, ref honest, .. } = *found;
-    let (asset, lost) = found.shortfall(lab).filter(|_| account_storage::is_debited(victim, honest))?;
-    let (_, due) = received(lab.runner.ledger(honest.last()), victim).filter(|it| it.0 == asset)?;
-    // Any earlier call of a depositor of the setup may be its consent.
-    let is_idle = honest.records.iter().filter(|record| record.transaction.sender == victim).count() == 1;
-    let earlier = lab.setup_principals(asset).remove(&victim).filter(|_| is_idle).unwrap_or_default();
-    let is_principal = lab
-        .ledger_of(honest, victim)
-        .entries()
-        .all(|entry| entry.1 != victim || entry.0 == asset && (entry.2.is_negative() || magnitude(entry.2) <= earlier));
-    if !is_principal || !Position::of(lab, run, victim, lab.subject.id, asset).worth(lab).is_zero() {
-        return None;
-    }
-    let loss = format!(
-        "After {}'s call, {} gets {} instead of {}.",
-        lab.name(attacker),
-        lab.name(victim),
-        if lost >= due { "nothing".to_owned() } else { asset.text(lab.harness, due - lost) },
-        asset.text(lab.harness, due)
-    );
-    Some((found.law(lab, (asset, lost))?, "anyone can spoil another user's withdrawal", loss))
-}
-
 /// A function that moves assets reverts for every user, and none of them can undo that. The attack needs no earlier call, so it is not
 /// the end of a sale or a round.
 fn shutdown(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Option<(Law, &'static str, String)> {
     let (table, call) = (&lab.harness.calls, scenario.calls.last()?);
-    if found.run.succeeded() || !lab.moves_assets(found.honest.last()) {
+    if !lab.moves_assets(found.honest.last()) {
         return None;
     }
     let fresh = lab.runner.run(&lab.vary(scenario, &[Drop(Select::NotSentBy(found.attacker))]))?;
@@ -134,53 +109,6 @@ fn shutdown(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Opt
     ))
 }
 
-/// A withdrawal or a transfer panics in the contract, for any amount and however late, because of the calls of a user who took nothing
-/// and left the victim's own entries alone. Those calls have broken a total that both share.
-pub(crate) fn broken_total(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgement {
-    judged(lab, |lab| {
-        let (table, call) = (&lab.harness.calls, &run.last().transaction);
-        let (victim, contract) = (call.sender, lab.subject.address);
-        let is_fair = panics(&run.last().outcome)
-            && run.calls.iter().all(|call| call.success || call.target == contract)
-            && scenario.calls.iter().all(|call| is_plain(table, call));
-        let (attacker, fault) = users().filter(|user| is_fair && *user != victim).find_map(|attacker| {
-            let is_own = |it: &Transaction| {
-                it.sender == attacker && it.call.target == lab.subject.id && it.env == EnvStep::default()
-            };
-            let own = Vec::from_iter((0..scenario.last()).filter(|at| is_own(&scenario.calls[*at])));
-            let (fault, honest) = (*own.last()?, lab.success(scenario, &[Drop(Select::At(own))])?);
-            let (due, taken) = (lab.runner.ledger(honest.last()), lab.ledger_of(run, attacker));
-            let is_exit =
-                spent(due, victim).map_or(received(due, victim).is_some(), |it| it.0.token() == Some(contract));
-            let mut differences = honest.last().before.changes(&run.last().before).into_iter();
-            (is_exit
-                && account_storage::is_debited(victim, &honest)
-                && taken.entries().all(|entry| entry.1 != victim && (entry.1 != contract || entry.2.is_positive()))
-                && differences
-                    .all(|difference| account_storage::times_keyed(victim, difference.1, &honest.preimages) == 0))
-            .then_some((attacker, fault))
-        })?;
-        let retries = variants(table, call).chain([sized(lab, call, U256::ONE), call.clone()]);
-        let mut retries = retries.flat_map(|it| waits().map(|env| Transaction { env, ..it.clone() }));
-        let is_final = run.records[..scenario.last()].iter().all(|it| !lab.is_setting(it))
-            && !retries.any(|it| lab.after(run, &it).is_some_and(|it| lab.moves_assets(it.last())))
-            && lab.as_planned(scenario, |lab, it| lab.runner.run(it).is_some_and(|it| panics(&it.last().outcome)));
-        let name = &table.function(call.call).name;
-        let loss = format!(
-            "After {}'s calls, `{name}` panics for {}, whose own balance is unchanged.",
-            lab.name(attacker),
-            lab.name(victim)
-        );
-        let remedy = "Keep each total equal to the sum of its parts.";
-        is_final.then(|| {
-            Violated(
-                Proof::new(scenario.clone(), Law::succeeds(), "one user can lock the funds of another", loss, remedy)
-                    .blaming(fault),
-            )
-        })
-    })
-}
-
 /// The attacker only gives an asset away, and an equality then fails.
 fn donation(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Judgement {
     judged(lab, |lab| {
@@ -200,7 +128,7 @@ fn donation(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Jud
         if !is_gift {
             return None;
         }
-        (!found.run.succeeded() && is_final(lab, scenario, &found.run, &found.honest))
+        is_final(lab, scenario, &found.run, &found.honest)
             .then(|| Violated(Proof::new(scenario.clone(), Law::succeeds(), DONATION, loss, NO_EXACT_BALANCE)))
             .or(HELD)
     })

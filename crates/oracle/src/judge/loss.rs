@@ -10,10 +10,13 @@ use crate::{
         Lab, account_storage,
         calls::{self, donation, is_named},
         effects::{callee, is_customer, is_entry, is_plain, received, spent},
-        exits::Position,
         numbers,
     },
     experiment::{Asset, Intervention::Replace, Law, Query, Record, Run, Scenario, Term, Transfer},
+    funds::{
+        cash_out::{Exits, withdrawable},
+        history::History,
+    },
     proof::{
         Checked::{NotApplicable, Violated},
         Proof,
@@ -200,9 +203,9 @@ impl DepositTheft<'_> {
     }
 
     /// The amount that the victim can withdraw after a run.
-    fn withdrawable(&self, lab: &mut Lab<'_>, run: &Run) -> U256 {
-        let position = Position::of(lab, run, self.deposit.victim, self.call.call.target, self.deposit.asset);
-        position.worth(lab)
+    fn withdrawable(&self, lab: &mut Lab<'_>, run: &Run) -> Option<U256> {
+        let history = History::of_all(lab, run);
+        withdrawable(lab, &history, self.deposit.victim, self.deposit.asset, Exits::All)
     }
 
     /// The law that the credit does not fall, or else that the attacker's balance does not rise, after the run `before`.
@@ -240,8 +243,8 @@ fn stolen_deposit(lab: &mut Lab<'_>, run: &Run, deposit: &Deposit<'_>) -> Option
         None if attack.last() == 0 => after.undone(),
         None => return None,
     };
-    let withdrawable_before = theft.withdrawable(lab, &before);
-    let withdrawable_after = theft.withdrawable(lab, &after);
+    let withdrawable_before = theft.withdrawable(lab, &before)?;
+    let withdrawable_after = theft.withdrawable(lab, &after)?;
     let law = theft.law(lab, &before)?;
     if withdrawable_after >= withdrawable_before {
         return HELD;

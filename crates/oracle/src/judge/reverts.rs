@@ -171,7 +171,7 @@ fn accepts_others(lab: &mut Lab<'_>, state: &Snapshot, reverted: &RevertedCall, 
 fn passes_on_arguments(lab: &Lab<'_>, transaction: &Transaction, reverted: &RevertedCall) -> bool {
     let passed = transaction.calldata(&lab.harness.calls);
     let passed = passed.get(SELECTOR..).unwrap_or_default();
-    let mut words = reverted.input.get(SELECTOR..).unwrap_or_default().chunks_exact(WORD);
+    let mut words = reverted.input.get(SELECTOR..).unwrap_or_default().as_chunks::<WORD>().0.iter();
     has_part(passed, &reverted.input) || words.any(|word| has_part(passed, word))
 }
 

@@ -9,8 +9,6 @@ use crate::{
 use alloy_primitives::{Address, U256};
 use bellwether_world::input::{EnvStep, Transaction};
 
-const A_DAY: u64 = 86_400;
-
 /// Whether the last call is a transfer whose amount the token rounds down to no shares. The same amount on top of the sender's
 /// balance then moves that balance, while an amount that no account can hold reverts.
 pub(crate) fn is_less_than_a_share(lab: &mut Lab<'_>, run: &Run) -> bool {
@@ -24,7 +22,7 @@ pub(crate) fn books_running_charge(lab: &mut Lab<'_>, run: &Run) -> bool {
     let mut burns = Transfer::all(&last.outcome.logs).filter(|it| it.asset == Asset::Erc20(token) && it.to.is_zero());
     let Some(holder) = burns.next().map(|burn| burn.from) else { return false };
     let Some(getter) = lab.call_of((holder, token), "balanceOf(address)", vec![holder.into()]) else { return false };
-    let [now, later] = [0, A_DAY].map(|wait| {
+    let [now, later] = [0, EnvStep::DAY].map(|wait| {
         let env = EnvStep::of_seconds(last.transaction.env.seconds.saturating_add(wait));
         let record = lab.runner.step(&last.before, Transaction { env, ..getter.clone() })?;
         U256::try_from_be_slice(&record.outcome.output).filter(|_| record.succeeded())

@@ -12,7 +12,7 @@ use crate::{
         account_storage::is_keyed_by,
         calls::with_word,
         effects::{callee, has_effect},
-        signatures::{forgeries, invalid},
+        signatures::{forgeries, invalid, without_signature},
     },
     experiment::{Intervention::Replace, Law, Ledger, Record, Run, Scenario, magnitude},
     proof::{Assumption, Checked::Violated, Proof},
@@ -429,7 +429,8 @@ pub(crate) fn any_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
 
         let forged_ledger = lab.runner.ledger(forged.last());
         let real_ledger = lab.runner.ledger(real.last());
-        if forged_ledger != real_ledger || asks_mock_authority(lab, forged.last()) {
+        if forged_ledger != real_ledger || asks_mock_authority(lab, forged.last()) || is_optional(lab, scenario, &real)
+        {
             return None;
         }
 
@@ -438,6 +439,12 @@ pub(crate) fn any_signer(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
         let remedy = "Check the recovered address.";
         Some(Violated(Proof::new(attack, Law::reverts(), title, loss, remedy)))
     })
+}
+
+/// Whether the code accepts an empty signature in this state, and then recovers nothing.
+fn is_optional(lab: &mut Lab<'_>, scenario: &Scenario, signed: &Run) -> bool {
+    let unsigned = with_last_call(lab, scenario, without_signature(&signed.last().transaction));
+    run_ending_like(lab, &unsigned, signed).is_some_and(|run| run.calls.iter().all(|call| call.code != ECRECOVER))
 }
 
 /// The first address that `ecrecover` returns in the last call.

@@ -10,7 +10,7 @@
 
 use super::{
     caveats::has_unseen_payment,
-    free_write::{FreeWrite, Mint, WriteKind, chosen_by, ignores_sender},
+    free_write::{FreeWrite, Mint, WriteKind, chosen_by, ignores_sender, shifted},
     judgement::{HELD, Judgement, judged},
     privilege::asks_mock_authority,
     settings::REMEDY,
@@ -190,7 +190,12 @@ fn restricted_shifts(lab: &mut Lab<'_>, write: &FreeWrite, access: &SubjectAcces
                     && !lab.runner.ledger(run.last()).has_loss(&[row.call.sender])
             })
     }));
-    let writer = same_way.first().filter(|_| same_way.iter().all(|row| row.is_restricted()))?;
+    if !same_way.iter().all(|row| row.is_restricted()) {
+        return None;
+    }
+    // A function that only counts its calls there does not protect the variable.
+    let moves_by_amount = |run: &Run| shifted(lab, run).contains(&write.variable);
+    let writer = same_way.iter().find(|row| row.run.as_ref().is_some_and(moves_by_amount))?;
     let (title, verb) = match write.is_raise() {
         true => ("anyone can raise a restricted value", "raises"),
         false => ("anyone can lower a restricted value", "lowers"),

@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{
     attack::{Lab, flatten},
-    judge::{Judgement, checks, isolation},
+    judge::{Judgement, checks, forge_version},
     proof::{Assumption, Cause, Checked::Violated, Grounds, Proof, Violation},
 };
 use bellwether_evm::evm::{FailureKind, Status};
@@ -67,7 +67,7 @@ impl Oracle for Assertion {
     }
 
     fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
-        isolation::triage(lab, violation, None);
+        forge_version::triage(lab, violation, None);
         let is_strict = lab.harness.is_in_assertion_mode();
         if violation.cause == Cause::Guard && !is_strict {
             // A guard validates its input, as the compiler's own checks do since 0.8.

@@ -13,7 +13,12 @@ use super::{
 use crate::{
     attack::{Lab, Ordinary, effects::is_customer, operators::refusals},
     experiment::{Run, Scenario, Transfer},
-    judge::{Judgement, first_exploit, first_violation, funds::shortfall, growth, liveness, solvency, stranded},
+    funds::{amounts::enlarged, bank_run, history::History},
+    judge::{
+        Judgement, first_exploit, first_violation,
+        funds::{routes, shortfall},
+        growth, liveness, stranded,
+    },
     proof::{Cause, Checked::NotApplicable, Violation},
 };
 use alloy_primitives::map::HashSet;
@@ -63,11 +68,10 @@ impl Oracle for BlockedExit {
         lab.focus()?;
         let scenario = lab.scenario()?;
         let run = lab.runner.run(&scenario)?;
-        let judges = [liveness::refusal, solvency::judge, liveness::judge];
+        let judges = [liveness::refusal, shortfall::judge, liveness::judge, routes::loss];
         let judgement = first_violation(judges, |judge| judge(lab, &scenario))
-            .or_try(|| liveness::broken_total(lab, &scenario, &run))
+            .or_try_if(lab.may_search && !run.succeeded(), || with_larger_amounts(lab, &scenario, &run))
             .or_try(|| stranded::judge(lab, &scenario, &run))
-            .or_try(|| shortfall::judge(lab, &scenario))
             .or_try_if(lab.may_search && run.succeeded(), || search(lab, &scenario, &run))
             .or_try(|| liveness::forced_ether(lab, &scenario, &run))
             .or_try_if(run.succeeded() && has_loop(&run.branches), || growth::judge(lab, &scenario, &run));
@@ -81,6 +85,15 @@ fn has_loop(branches: &[Branch]) -> bool {
     taken.iter().any(|edge| taken.contains(&edge.other()))
 }
 
+/// Judges a failing exit again if its amounts are so small that their loss could be taken for rounding.
+fn with_larger_amounts(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgement {
+    let start = History::of(lab, run, 0);
+    match enlarged(lab, &start, &scenario.calls).map(|history| history.calls()) {
+        Some(calls) if calls != scenario.calls => shortfall::judge(lab, &Scenario::new(scenario.start.clone(), calls)),
+        _ => NotApplicable,
+    }
+}
+
 /// Tries to block a call that succeeds.
 fn search(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgement {
     first_exploit(lab, |lab| refusals(lab, scenario, run), liveness::refusal).or_try(|| {
@@ -90,8 +103,12 @@ fn search(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgement {
                 return NotApplicable;
             }
             let ordinary = ordinary.realistic(lab);
-            first_exploit(lab, |lab| ordinary.front_runs(lab), liveness::judge).or_try(|| {
-                first_exploit(lab, |lab| ordinary.funded(lab).bank_runs(lab).unwrap_or_default(), solvency::judge)
+            let harms = |lab: &mut Lab<'_>, attack: &Scenario| {
+                shortfall::judge(lab, attack).or_try(|| liveness::judge(lab, attack))
+            };
+            first_exploit(lab, |lab| ordinary.front_runs(lab), harms).or_try(|| {
+                let funded = ordinary.funded(lab);
+                first_exploit(lab, |lab| bank_run::before_withdrawal(lab, &funded), shortfall::judge)
             })
         })
     })

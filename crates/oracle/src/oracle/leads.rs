@@ -18,6 +18,9 @@ pub fn violation_of_lead(harness: &Harness, lead: &Lead) -> Option<Violation> {
         LeadKind::Theft => {
             Violation { oracle: profit::META.id, place: contract_place(harness), cause: profit::SEVERAL_CALLS }
         }
+        LeadKind::Surplus => {
+            Violation { oracle: profit::META.id, place: function_place(harness, last.call), cause: profit::ONE_CALL }
+        }
         LeadKind::Shortfall => Violation {
             oracle: blocked_exit::META.id,
             place: function_place(harness, last.call),

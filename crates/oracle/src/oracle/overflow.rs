@@ -180,7 +180,7 @@ fn is_realistic(wrap: &Wrap, call: &Call) -> bool {
         passed.bit_len() >= least && (word % passed).is_zero() && (word / passed).bit_len() <= most
     };
     let is_made_of = |passed: U256, word: U256| is_near(passed, word) || is_multiple(passed, word);
-    let is_passed = |word: &U256| data.chunks_exact(32).any(|passed| is_made_of(U256::from_be_slice(passed), *word));
+    let is_passed = |word: &U256| bellwether_evm::abi_words(data).any(|passed| is_made_of(passed, *word));
     let numbers = wrap.operands.iter().zip(wrap.numbers());
     let mut large = numbers.filter(|(_, number)| number.magnitude.bit_len() > MAX_BITS).peekable();
     large.peek().is_none() || large.any(|(word, _)| is_passed(word))

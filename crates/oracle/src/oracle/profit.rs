@@ -13,11 +13,11 @@ use crate::{
         Lab, Ordinary,
         effects::{is_customer, moves_silently, sends_ether},
     },
-    experiment::Transfer,
+    experiment::{Scenario, Transfer},
     judge::{
         Judge, Judgement, first_exploit, first_violation,
-        funds::theft,
-        gain::{self, claims, inflation, rounding},
+        funds::{repetition, routes, theft},
+        gain::{self, inflation},
     },
     proof::{Cause, Checked::NotApplicable, Violation},
 };
@@ -29,7 +29,7 @@ use bellwether_world::{
 
 pub(super) const META: OracleMeta = oracle_meta!("profit", "Risk-free profit");
 
-const ONE_CALL: Cause = Cause::Other("an attacker profits from one call");
+pub(super) const ONE_CALL: Cause = Cause::Other("an attacker profits from one call");
 pub(super) const SEVERAL_CALLS: Cause = Cause::Other("an attacker profits without risk");
 
 #[derive(Debug)]
@@ -89,15 +89,11 @@ impl Oracle for Profit {
         let attacker = scenario.calls.last()?.sender;
         let is_one_call = scenario.calls.iter().filter(|call| call.sender == attacker).count() == 1;
         let wants_one_call = violation.cause == ONE_CALL;
-        let others: &[Judge] = if wants_one_call {
-            &[claims::doubled_claim]
-        } else {
-            &[claims::endless_claim, claims::handed_over, inflation::dilution, rounding::judge]
-        };
+        let others: &[Judge] =
+            if wants_one_call { &[routes::gain] } else { &[repetition::judge, inflation::dilution, theft::judge] };
         let gain = if is_one_call == wants_one_call { gain::judge(lab, &scenario) } else { NotApplicable };
         let judgement = gain
             .or_try(|| first_violation(others, |judge| judge(lab, &scenario)))
-            .or_try_if(!wants_one_call, || theft::judge(lab, &scenario))
             .or_try(|| search(lab, wants_one_call));
         Some(lab.unfocus(judgement))
     }
@@ -113,11 +109,11 @@ fn search(lab: &mut Lab<'_>, wants_one_call: bool) -> Judgement {
         return NotApplicable;
     };
     if wants_one_call {
-        return first_exploit(lab, |lab| ordinary.doubled_entries(lab), claims::doubled_claim)
+        return first_exploit(lab, |lab| ordinary.doubled_entries(lab), routes::gain)
             .or_try(|| first_exploit(lab, |lab| ordinary.single_calls(lab), gain::judge));
     }
-    first_exploit(lab, |lab| ordinary.repetitions(lab), claims::endless_claim)
-        .or_try(|| first_exploit(lab, |lab| ordinary.handovers(lab), claims::handed_over))
+    first_exploit(lab, |lab| ordinary.repetitions(lab), repetition::judge)
+        .or_try(|| first_exploit(lab, |lab| ordinary.handovers(lab), repetition::judge))
         .or_try(|| {
             // Rounding bugs need the fuzzer's own amounts. All other bugs need realistic amounts.
             let real = ordinary.with_liquidity(lab).unwrap_or_else(|| ordinary.clone().realistic(lab));
@@ -125,9 +121,12 @@ fn search(lab: &mut Lab<'_>, wants_one_call: bool) -> Judgement {
             both.dedup_by(|one, other| one.scenario.calls == other.scenario.calls);
             first_violation(both, |ordinary| {
                 let ordinary = ordinary.funded(lab);
-                first_exploit(lab, |lab| ordinary.trades(lab), gain::judge)
+                let profits = |lab: &mut Lab<'_>, attack: &Scenario| {
+                    gain::judge(lab, attack).or_try(|| theft::judge(lab, attack))
+                };
+                first_exploit(lab, |lab| ordinary.trades(lab), profits)
                     .or_try(|| first_exploit(lab, |lab| ordinary.first_deposits(lab), inflation::dilution))
             })
         })
-        .or_try(|| first_exploit(lab, |lab| ordinary.exits_without_position(lab), rounding::judge))
+        .or_try(|| first_exploit(lab, |lab| ordinary.exits_without_position(lab), repetition::judge))
 }

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     attack::{Lab, flatten},
-    judge::{Judgement, checks, isolation},
+    judge::{Judgement, checks, forge_version},
     proof::{Assumption, Cause, Checked::Violated, Expected, Grounds, Place, PlaceKind, Proof, Violation},
 };
 use bellwether_evm::evm::{
@@ -92,7 +92,7 @@ impl Oracle for PropertyHolds {
         if violation.cause == Cause::Other(IGNORED) {
             lab.assume(Assumption::IgnoredByForge);
         } else {
-            isolation::triage(lab, violation, Some(&ended.status));
+            forge_version::triage(lab, violation, Some(&ended.status));
         }
         let needs_callback = flatten::needs_callback(lab, violation);
         Some(Violated(Proof {

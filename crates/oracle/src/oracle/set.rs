@@ -11,7 +11,7 @@ use super::{
     violations::Violations,
 };
 use crate::{
-    attack::{Lab, LastCall, NOT_CHECKED, Roles},
+    attack::{Lab, LastCall, NOT_CHECKED, Roles, Subject},
     judge::assumptions,
     proof::{Checked, Proof, Skip, Violation},
 };
@@ -26,7 +26,7 @@ use bellwether_source::{
 };
 use bellwether_world::{
     harness::{Harness, HarnessKind},
-    input::{CallId, CallTable, MadeCalls, Sequence, Setup, Transaction},
+    input::{CallId, CallTable, InstanceId, MadeCalls, Sequence, Setup, Transaction},
 };
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -135,13 +135,18 @@ impl OracleSet {
         self.oracles.iter().any(|(.., sampled)| sampled.is_some())
     }
 
-    /// The id of an oracle in the set that judges the leads of a [`FundsSearch`](crate::funds::FundsSearch).
-    pub fn funds_oracle(&self) -> Option<&'static str> {
-        self.oracles.iter().find(|(oracle, ..)| oracle.traits().follows_funds).map(|(oracle, ..)| oracle.meta().id)
+    /// Whether an oracle in the set judges the leads of a [`FundsSearch`](crate::funds::FundsSearch).
+    pub fn follows_funds(&self) -> bool {
+        self.oracles.iter().any(|(oracle, ..)| oracle.traits().follows_funds)
     }
 
-    /// Runs a search in a lab that has the learned roles, and judges nothing. Also returns its number of transactions.
-    pub fn in_lab<T>(&self, harness: &Harness, setup: &Setup, search: impl FnOnce(&mut Lab<'_>) -> T) -> (T, u64) {
+    /// Runs a search on one instance in a lab that has the learned roles, and judges nothing. Also returns its number of transactions.
+    pub fn in_lab<T>(
+        &self,
+        harness: &Harness,
+        (setup, instance): (&Setup, InstanceId),
+        search: impl FnOnce(&mut Lab<'_>) -> T,
+    ) -> (T, u64) {
         let sequence = Sequence { setup: setup.clone(), transactions: Vec::new() };
         let mut judge = |_: &Executor, _: &Outcome| Vec::new();
         let mut lab = Lab::new(
@@ -152,7 +157,16 @@ impl OracleSet {
             &self.products,
             &mut judge,
         );
+        lab.subject = Subject::planned(&harness.calls, instance);
         (search(&mut lab), lab.runner.runs())
+    }
+
+    /// Runs some work in which the sampled oracles only judge the calls that they are given.
+    pub fn without_search<T>(&mut self, work: impl FnOnce(&mut Self) -> T) -> T {
+        let may_search = std::mem::replace(&mut self.may_search, false);
+        let result = work(self);
+        self.may_search = may_search;
+        result
     }
 
     /// The instrumentation that an executor needs for these oracles.

@@ -310,7 +310,7 @@ impl<'a> BuildCode<'a> {
             return write.by_hand.then_some(WriteTarget::ManualHash);
         }
         let members = placements.members.iter().filter(|member| member.span == place.span);
-        Some(WriteTarget::Members(members.collect())).filter(|_| !write.is_transient)
+        (!write.is_transient).then(|| WriteTarget::Members(members.collect()))
     }
 
     /// The slot expression of the write at a location.

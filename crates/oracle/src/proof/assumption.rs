@@ -62,12 +62,19 @@ assumptions! {
         Error: OtherSetup "it needs another setup than the planned one",
         Error: FailingSetup "it needs a setup that already fails the check",
         Error: StandIn "it needs an answer or a call of a stand-in",
+        Warning: TokenWithoutResult "it needs a token whose transfers return nothing, such as USDT",
+        Warning: SixDecimals "it needs a token with six decimals, such as USDC",
+        Warning: PrankedContract(contract) "it needs `{contract}` to send a call, as your tests make it do with a prank",
+        Information: PrankedProduct(contract)
+            "it needs `{contract}` to send a call, as your tests make it do with a prank, and its code may never make that call",
+        Information: OtherWiring "it needs a dependency that is missing or of the wrong kind",
         Information: ExtremeSetup "it needs a deployment with extreme numbers",
         Information: RevertingSetup "a dependency or a setting of the generated world may cause the revert",
         Information: UnrealisticAnswer(functions) "it needs an unrealistic answer from a mock to {functions}",
         Information: ArbitraryNumbers "it needs numbers that the fuzzer made up, so add the real contract to `[world]`",
         Information: MockBalances "a mock changes the balances, so add the real contract to `[world]`",
         Information: MockHelper(call) "it needs `{call}`, which only a mock has",
+        Information: UpgradeToMock "it needs an upgrade to a contract of the tests",
         Information: UnknownContract "it needs the fuzzer to act as a trusted dependency, so add the real contract to `[world]`",
         Information: GuessedDeployment "it needs guessed contracts at hard-coded addresses, so deploy them in the harness",
         Information: CallersContract "it needs a contract that the caller passes and that answers wrongly",
@@ -84,6 +91,8 @@ assumptions! {
         Off: MockSeizure(function) "it needs `{function}` of a mock, which takes another account's tokens",
         Off: CarelessWallet "it needs a victim whose wallet accepts any signature",
         Off: ImpossibleStep "it needs a step of a test that no transaction can make",
+        Off: RejectedToken "it needs a token that the contract does not accept",
+        Off: ExpensiveArguments "it needs arguments with which the caller makes its own call run out of gas",
         Off: InferredCallee "it needs the callee as the inferred world deploys it",
     }
     Sequence {
@@ -125,6 +134,8 @@ assumptions! {
         Information: UnscriptedUpgrade "no script shows whether the upgrade makes the call in the same transaction, which is safe",
         Information: GuessedIsolation
             "it fails before forge 1.8, and passes with `isolate = true`, the default since then; set `isolate` in foundry.toml",
+        Information: InternalRevert
+            "it expects a revert in its own frame, which fails since forge 1.0; set `allow_internal_expect_revert = true` in foundry.toml",
         Information: IgnoredByForge
             "an assertion fails, but forge ignores those of this ds-test; update it, or set `legacy_assertions = true` in foundry.toml",
         Information: ProvisionalBuild(construct) "it is pending until the final build confirms it, since that may differ in {construct}",

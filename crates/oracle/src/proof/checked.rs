@@ -18,7 +18,7 @@ pub enum Checked<E, V> {
 /// Why a check is inconclusive.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Skip {
-    /// A few words for a lens: `partly fuzzed`.
+    /// The verdict, such as [`Skip::NOT_REACHED`].
     pub label: String,
     /// The reason, with code in backticks.
     pub reason: String,
@@ -42,19 +42,37 @@ pub enum SkipKind {
     FailingTest,
     /// The fuzzer has given the contract up, and no call succeeded.
     GivenUp,
-    /// Part of a contract has not run to its end.
-    PartlyFuzzed,
-    /// An annotation of the code is inconclusive.
-    Annotation,
+
+    /// An assertion or an annotation of the code is inconclusive.
+    Check,
+    /// The annotation has a syntax error or a type error.
+    Invalid,
     /// An upgrade could not be run.
     Upgrade,
     /// Any other.
     Other,
     /// `vm.assume` has rejected every input of a test.
     AllRejected,
+    /// A test fails only under some versions of forge.
+    ForgeVersion,
 }
 
 impl Skip {
+    /// More time, or a build that is on its way, gives the result.
+    pub const PENDING: &str = "pending";
+    /// No successful call has got to the code, or none has put the check to the test.
+    pub const NOT_REACHED: &str = "not reached";
+    /// The code ran, but a part of it or of its checks did not.
+    pub const PARTLY_CHECKED: &str = "partly checked";
+    /// The contract has no world to run in.
+    pub const NOT_FUZZED: &str = "not fuzzed";
+    /// The test cannot run to its end.
+    pub const NOT_RUN: &str = "not run";
+    /// Its author has switched it off.
+    pub const SKIPPED: &str = "skipped";
+    /// The file or the annotation has an error.
+    pub const DOES_NOT_COMPILE: &str = "does not compile";
+
     /// A reason with its label and remedy.
     pub fn new(label: impl Into<String>, reason: impl Into<String>, remedy: &'static str) -> Self {
         Self { label: label.into(), reason: reason.into(), remedy, kind: SkipKind::Other, needs_setup: false }
@@ -76,14 +94,14 @@ impl Skip {
         self.kind == SkipKind::GivenUp
     }
 
-    /// A new or edited check that has not had its share of the search.
+    /// A check that has not had its share of the search.
     pub fn searching() -> Self {
-        Self::new("searching", "a check is new or edited, and the fuzzer is still trying to break it", "")
+        Self::new(Self::PENDING, "the fuzzer is still trying to break it", "")
     }
 
     /// A check that only needs more time.
     pub fn pending(reason: impl Into<String>, remedy: &'static str) -> Self {
-        Self::new("pending", reason, remedy).of_kind(SkipKind::Pending)
+        Self::new(Self::PENDING, reason, remedy).of_kind(SkipKind::Pending)
     }
 }
 
@@ -96,15 +114,6 @@ impl fmt::Display for Skip {
 }
 
 impl<E, V> Checked<E, V> {
-    /// Withholds a verdict without a failure while the search goes on.
-    #[must_use]
-    pub fn unless_searching(self, is_searching: bool) -> Self {
-        match self {
-            Self::Held(_) | Self::NotApplicable if is_searching => Self::Skipped(Skip::searching()),
-            verdict => verdict,
-        }
-    }
-
     /// An inconclusive result.
     pub fn skipped(label: impl Into<String>, reason: impl Into<String>, remedy: &'static str) -> Self {
         Self::Skipped(Skip::new(label, reason, remedy))

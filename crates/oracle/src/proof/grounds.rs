@@ -1,15 +1,18 @@
 //! [`Grounds`] are the values that explain a finding.
 
 use super::{
-    annotation::BrokenAnnotation, flipped_steps::FlippedSteps, layout_table::LayoutTable, old_slot::OldSlot,
-    operands::ComparedWord, proxy_fault::ProxyFault, shared_slot::SharedSlot,
+    annotation::BrokenAnnotation,
+    flipped_steps::FlippedSteps,
+    layout_table::{Insertion, LayoutTable},
+    old_slot::OldSlot,
+    operands::ComparedWord,
+    proxy_fault::ProxyFault,
+    shared_slot::SharedSlot,
 };
 use alloy_primitives::{Address, U256};
-use bellwether_evm::code::Clash;
-use bellwether_evm::evm::SlotAccess;
 use bellwether_evm::{
-    code::Part,
-    evm::{Moment, Outcome, PlacedWrite, Preimage, Wrap},
+    code::{Clash, Part},
+    evm::{Moment, Outcome, PlacedWrite, Preimage, SlotAccess, Wrap},
 };
 use bellwether_source::compile::SourceRange;
 use bellwether_world::input::{CallId, Transaction};
@@ -124,6 +127,7 @@ pub struct LayoutFacts {
     /// The old and the new place of the variables that moved.
     pub moved: Vec<Clash>,
     pub table: Option<LayoutTable>,
+    pub insertion: Option<Insertion>,
 }
 
 /// A word that the last call stores or returns, and that differs in another block.

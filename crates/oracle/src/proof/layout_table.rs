@@ -1,5 +1,6 @@
 //! A [`LayoutTable`] shows the slots of two versions side by side.
 
+use bellwether_source::compile::{SourceId, Span};
 /// A slot with the variables that two versions keep there.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SlotRow {
@@ -16,4 +17,13 @@ pub struct LayoutTable {
     pub rows: Vec<SlotRow>,
     /// The number of further slots that differ.
     pub omitted: usize,
+}
+
+/// A new variable among stored ones, with the edits that move it behind them.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Insertion {
+    pub name: String,
+    pub source: SourceId,
+    /// Replacements in the source, in order.
+    pub edits: Vec<(Span, String)>,
 }

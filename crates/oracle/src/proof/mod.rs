@@ -28,7 +28,7 @@ pub use self::{
         Arrival, Difference, Expected, Grounds, LayoutFacts, Moved, Mover, OutOfOrder, Overwriting, RandomWord, Share,
         StatedComparison, StatedSides,
     },
-    layout_table::{LayoutTable, SlotRow},
+    layout_table::{Insertion, LayoutTable, SlotRow},
     model::Proof,
     old_slot::{Compared, OldSlot, SlotUsage, StoredRead},
     operands::ComparedWord,

@@ -137,7 +137,9 @@ impl Proof {
 
     /// Why the test may pass under forge all the same.
     pub fn undecided(&self) -> Option<&Assumption> {
-        self.assumptions.iter().find(|it| matches!(it, Assumption::GuessedIsolation | Assumption::IgnoredByForge))
+        self.assumptions.iter().find(|it| {
+            matches!(it, Assumption::GuessedIsolation | Assumption::InternalRevert | Assumption::IgnoredByForge)
+        })
     }
 
     pub fn annotation(&self) -> Option<&BrokenAnnotation> {

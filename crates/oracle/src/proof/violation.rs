@@ -54,7 +54,7 @@ impl Place {
     /// Whether any of this bytecode maps to the location.
     pub fn is_in_code(self, code: &Bytecode) -> bool {
         let is_it = |made: &SourceElement| made.source == Some(self.source) && self.span.contains(made.span);
-        code.map.iter().any(is_it)
+        code.map.elements().any(is_it)
     }
 
     /// Whether an interface of the build declares the enclosing function, so that other contracts call it.

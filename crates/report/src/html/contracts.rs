@@ -5,7 +5,7 @@ use super::{
     bar::bar,
     text::with_code,
 };
-use bellwether_fuzzer::TargetState;
+use bellwether_fuzzer::{TargetState, verdict::SkipKind};
 use maud::{Markup, html};
 
 /// The section of the contracts.
@@ -25,7 +25,7 @@ fn contract(report: &Report, contract: &ContractResult) -> Markup {
     let mark = report.mark(contract);
     let class = match mark {
         "✗" => "bad",
-        "✓" => "good",
+        "○" => "plain",
         _ => "unsure",
     };
     html! {
@@ -44,8 +44,19 @@ fn contract(report: &Report, contract: &ContractResult) -> Markup {
                         @if found > 0 { " · " (counted(found, "finding")) }
                     }
                 }
-                @if let Some(doubt) = report.doubt(contract) {
+                @if let Some(doubt) = report.doubt(contract).filter(|skip| skip.kind != SkipKind::Check) {
                     p.unsure { (doubt.label[..1].to_uppercase()) (doubt.label[1..]) ": " (with_code(&doubt.to_string())) }
+                }
+                @if let Some(checks) = report.checks.get(&contract.key()) {
+                    @for listing in checks.listings() {
+                        p { (listing.title) }
+                        ul {
+                            @for (is_held, line) in listing.lines {
+                                li.good[is_held].unsure[!is_held] { (with_code(&line)) }
+                            }
+                        }
+                    }
+                    @if let Some(advice) = checks.advice() { p.unsure { (with_code(&advice)) } }
                 }
                 @if report.targeted && contract.not_fuzzed.is_none() { ul { (targets(contract)) } }
             }

@@ -5,7 +5,7 @@ use super::{
     text::with_code,
 };
 use bellwether_finding::{Finding, StoryStep};
-use bellwether_oracle::oracle::OracleMeta;
+use bellwether_oracle::{oracle::OracleMeta, proof::LayoutTable};
 use bellwether_syntax::LineIndex;
 use maud::{Markup, html};
 
@@ -69,6 +69,8 @@ fn finding(reported: &ReportedFinding, is_open: bool) -> Markup {
             @if let Some(ignored) = &finding.ignored { p.aside { "Ignored: " (ignored.reason) } }
             (excerpt(finding))
             @if let Some(compared) = finding.comparison.told() { p.compared { (with_code(&compared)) } }
+            @for line in finding.cause() { p.compared { (with_code(&line.to_string())) } }
+            @if let Some(table) = finding.proof.layout().and_then(|layout| layout.table.as_ref()) { (layouts(table)) }
             @if setup > 1 {
                 details.inside {
                     summary { "The setup: " (counted(setup as u64, "step")) }
@@ -87,6 +89,17 @@ fn finding(reported: &ReportedFinding, is_open: bool) -> Markup {
                 details.inside { summary { "Trace" } pre { (finding.trace()) } }
             }
             p.facts { (facts(finding)) }
+        }
+    }
+}
+
+/// The old and the new storage layout.
+fn layouts(LayoutTable { since, rows, omitted }: &LayoutTable) -> Markup {
+    html! {
+        table.layouts {
+            tr { th { "Slot" } th { "In " (since) } th { "Now" } }
+            @for row in rows { tr { td { (row.slot) } td { code { (row.old) } } td { code { (row.new) } } } }
+            @if *omitted > 0 { tr { td colspan="3" { "and " (omitted) " more" } } }
         }
     }
 }

@@ -69,12 +69,12 @@ pub(super) fn notifications(report: &Report) -> Vec<Value> {
             let level = if contract.cannot_be_fuzzed { "error" } else { "warning" };
             let text = format!("{} was not fuzzed: {reason}", contract.name);
             notifications.push(notification(NOT_FUZZED, level, &text, Some(place)));
-        } else if let Some(why) = report.partly_fuzzed(contract) {
+        } else if let Some(why) = report.partly_checked(contract) {
             let place = of_line(&contract.project, &contract.file, contract.line);
             notifications.push(notification(
                 NOT_FUZZED,
                 "warning",
-                &format!("{} was partly fuzzed: {why}", contract.name),
+                &format!("{} was partly checked: {why}", contract.name),
                 Some(place),
             ));
         }

@@ -130,7 +130,7 @@ impl Comparison {
         self.holds(&call.after.since(call.before.as_ref()?))
     }
 
-    fn changes(&self, call: &ObservedCall) -> Option<(Amount, Amount)> {
+    pub(crate) fn changes(&self, call: &ObservedCall) -> Option<(Amount, Amount)> {
         let (old_left, old_right) = self.sides(call.before.as_ref()?)?;
         let (left, right) = self.sides(&call.after)?;
         Some((left - old_left, right - old_right))

@@ -33,7 +33,7 @@ impl Keys {
         let words = preimages.iter().filter_map(keyed_by).filter(|word| seen.insert(*word)).take(MAX_WORDS).collect();
         let of_arguments: BTreeSet<U256> = arguments.iter().copied().filter(|word| !word.is_zero()).collect();
         let hashes_several = |preimage: &Preimage| {
-            let hashed = preimage.bytes.chunks_exact(32).map(U256::from_be_slice);
+            let hashed = bellwether_evm::abi_words(&preimage.bytes);
             let hashed: BTreeSet<U256> = hashed.filter(|word| of_arguments.contains(word)).collect();
             hashed.len() >= MIN_COMPOSITE_WORDS
         };

@@ -189,7 +189,7 @@ impl PrefixHash {
         let CallId { target, function } = *call;
         let called = u64::from(target.0) << 16 | u64::from(function.0);
         let BlockWords { prevrandao, base_fee, coinbase } = env.block;
-        let is_set = [prevrandao.is_some(), base_fee.is_some(), coinbase.is_some()].map(u8::from);
+        let is_set = [prevrandao.is_some(), base_fee.is_some(), coinbase.is_some(), env.is_batched].map(u8::from);
         let numbers = [self.0, called, env.seconds, env.blocks, base_fee.unwrap_or_default()].map(u64::to_le_bytes);
         let (prevrandao, coinbase) = (prevrandao.unwrap_or_default(), coinbase.unwrap_or_default());
         let words = [sender.as_slice(), value.as_le_slice(), prevrandao.as_le_slice(), coinbase.as_slice()].concat();

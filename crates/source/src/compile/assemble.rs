@@ -55,8 +55,8 @@ impl ReadFile {
             let moved = BTreeMap::from_iter(self.sources.values().copied().zip(sources.values().copied()));
             for contract in self.contracts.iter_mut().flatten().map(Arc::make_mut) {
                 contract.source = source;
-                for element in contract.creation.map.iter_mut().chain(&mut contract.runtime.map) {
-                    element.source = element.source.and_then(|id| moved.get(&id).copied());
+                for code in [&mut contract.creation, &mut contract.runtime] {
+                    code.map.renumber(|id| moved.get(&id).copied());
                 }
             }
         }

@@ -1,8 +1,11 @@
 //! A [`Build`] is the result of one compilation of a project: sources with their syntax trees, contracts with their bytecode,
 //! and the compiler's diagnostics. Its code never changes.
 
-pub use super::contract_id::ContractId;
 use super::{annotations::Annotations, code_generation::CodeGeneration, derived::Derived};
+pub use super::{
+    contract_id::ContractId,
+    source_map::{Jump, SourceElement, SourceMap},
+};
 use crate::project::{PropertyConfigs, TestConfig, ToolSettings, read_bytes};
 use alloy_json_abi::JsonAbi;
 use alloy_primitives::{Address, Bytes};
@@ -293,8 +296,8 @@ pub struct Bytecode {
     pub code: Bytes,
     /// The link references.
     pub links: Vec<Link>,
-    /// One element for each instruction, in order.
-    pub map: Vec<SourceElement>,
+    /// The source range of each instruction.
+    pub map: SourceMap,
 }
 
 impl Bytecode {
@@ -339,28 +342,6 @@ pub struct Link {
     pub library: String,
     /// Byte offset of the 20 bytes.
     pub offset: usize,
-}
-
-/// The jump type of a source map element, which marks internal calls.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Jump {
-    /// Enters a function.
-    In,
-    /// Returns from a function.
-    Out,
-    /// Neither enters nor leaves a function.
-    Regular,
-}
-
-/// The source range of one instruction.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct SourceElement {
-    /// The source, or none for code that the compiler generated.
-    pub source: Option<SourceId>,
-    /// Byte range in it.
-    pub span: Span,
-    /// Its jump type.
-    pub jump: Jump,
 }
 
 /// The severity of a diagnostic.

@@ -38,6 +38,6 @@ fn reads_gas(build: &Build, contract: &Contract) -> bool {
         let calls = file.nodes.iter().filter(|node| node.kind == NodeKind::Call && node.name == "gasleft");
         readers.extend(calls.map(|call| (id, file.function_at(call.span).unwrap_or(call).span)));
     }
-    let mut code = contract.creation.map.iter().chain(&contract.runtime.map);
+    let mut code = contract.creation.map.elements().chain(contract.runtime.map.elements());
     code.any(|element| readers.iter().any(|(id, span)| element.source == Some(*id) && span.contains(element.span)))
 }

@@ -57,6 +57,7 @@ mod shifted_maps;
 mod side_by_side;
 mod solc;
 mod solc_input;
+mod source_map;
 mod standard_json;
 mod stub;
 mod test_heirs;
@@ -67,7 +68,10 @@ mod versions;
 mod wrapped_files;
 mod wrappers;
 
-pub use crate::spec::{AnnotationFix, NameKind, annotation_completions};
+pub use crate::spec::{
+    AnnotationFix, NameKind, annotation_completions, annotation_mistakes, annotation_snippets, annotation_word,
+    wrong_word,
+};
 pub use annotations::{Annotations, Compiled as CompiledAnnotation};
 pub use artifacts::has_rewritten_tests;
 pub use bellwether_syntax::{
@@ -81,7 +85,7 @@ pub use bellwether_syntax::{Indirect, TRANSFERRED_TOKEN, used_indirectly};
 pub use build::SetupFact;
 pub use build::{
     Build, Bytecode, Contract, ContractId, Diagnostic, Jump, LeftOut, Link, Severity, Source, SourceElement, SourceId,
-    SourceRange,
+    SourceMap, SourceRange,
 };
 pub use build_inputs::BuildInputs;
 pub use cache::{cache_folder, default_cache, folder_of_spelling, hash, project_folder, tagged};

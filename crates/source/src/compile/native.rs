@@ -168,8 +168,6 @@ impl Downloads {
     }
 
     fn get_once(&self, name: &str) -> reqwest::Result<Vec<u8>> {
-        // Another thread may have installed the provider already.
-        let _ = rustls::crypto::ring::default_provider().install_default();
         let client = reqwest::blocking::Client::builder()
             .user_agent(USER_AGENT)
             .connect_timeout(CONNECT_LIMIT)

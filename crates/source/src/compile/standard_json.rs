@@ -194,7 +194,7 @@ pub(super) fn read_bytecode(json: &Value, sources: &BTreeMap<u32, SourceId>, pin
     }
     let object = json.get("object").and_then(Value::as_str).unwrap_or("");
     let map = json.get("sourceMap").and_then(Value::as_str).unwrap_or("");
-    Bytecode { code: read_code(object, pinned), links, map: read_source_map(map, sources) }
+    Bytecode { code: read_code(object, pinned), links, map: read_source_map(map, sources).into_iter().collect() }
 }
 
 /// The creation and runtime code of a contract, before any hash is zeroed.

@@ -64,8 +64,8 @@ impl Stub {
 
     /// Replaces the stub in `init_code` with the linked `code`, and keeps the constructor arguments.
     pub fn expand(&self, init_code: &[u8], code: &Bytes, links: &[Link]) -> Option<Bytes> {
-        let addresses = init_code.get(HEADER..self.length)?.chunks_exact(ADDRESS).map(Address::from_slice);
-        let target = Bytecode { code: code.clone(), links: links.to_vec(), map: Vec::new() };
+        let addresses = init_code.get(HEADER..self.length)?.as_chunks::<ADDRESS>().0.iter().map(Address::from);
+        let target = Bytecode { code: code.clone(), links: links.to_vec(), ..Bytecode::default() };
         let linked = target.linked(&libraries(links).into_iter().zip(addresses).collect());
         Some([&linked[..], &init_code[self.length..]].concat().into())
     }

@@ -9,9 +9,9 @@ use super::{
 use std::{path::Path, sync::Arc};
 
 impl Project {
-    /// Whether a file is named like a configuration of Echidna or Medusa.
+    /// Whether a file has the name or the keys of a configuration of Echidna or Medusa.
     pub fn is_harness_config(file: &Path) -> bool {
-        crytic::tool_of(file).is_some()
+        crytic::tool_by_name_or_keys(file, file).is_some()
     }
 
     /// Runs only the Foundry tests whose signature matches, in place of the `match_test` of `foundry.toml`.

@@ -190,9 +190,9 @@ const FUZZING: &[Setting] = &[
         applies. Default: half of the cores in an editor, all cores on the command line."),
     setting("budget.seconds", SettingKind::Integer { least: 0 }, "0", "How long to fuzz after a save, in seconds. 0: until coverage stops growing."),
     setting("pauseOnBattery", SettingKind::Boolean, "false", "Pause fuzzing while the machine runs on battery. The power source is checked once a minute, and only while there is something to fuzz."),
-    setting("memory", SettingKind::Integer { least: 64 }, "1024", "Memory limit for fuzzing state, in MiB, shared by all contracts. In an editor, open \
-        projects share it and the largest value applies. At the limit, the least useful corpus \
-        entries are evicted."),
+    setting("memory", SettingKind::Integer { least: 64 }, "1024", "Memory limit in MiB. In an editor, it covers the whole server without its \
+        compilers, and the largest value of the open projects applies. On the command line, it covers the corpora. At the limit, \
+        corpus entries leave the memory, first those of contracts far from the open file. Findings and the stored corpus stay."),
 ];
 
 /// The settings on the project and the editor.
@@ -210,7 +210,7 @@ const PROJECT: &[Setting] = &[
     setting("codeLens", SettingKind::Boolean, "true", "Show findings, coverage and skipped contracts in code lenses."),
     setting("calm", SettingKind::Boolean, "null", "Keep lenses to contracts and to functions that are edited, failing or unreached, without counters, and \
         mark the edit that breaks a rule. Default: on in the VS Code extension and the Neovim plugin, else off."),
-    setting("diff.enabled", SettingKind::Boolean, "true", "Show how edited functions behave differently from the baseline."),
+    setting("diff.enabled", SettingKind::Boolean, "true", "Show how edited functions behave differently from the base."),
     setting("diff.base", SettingKind::Text, "\"HEAD\"", "The git revision that behaviour is compared with."),
     setting("upgrade.from", SettingKind::Text, "null", "The git revision that is deployed behind the project's proxies, or `none` if nothing is \
         deployed yet. Upgrades are checked from there. Default: `diff.base`."),

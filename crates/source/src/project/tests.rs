@@ -110,7 +110,7 @@ fn a_missing_path_is_an_error_with_a_remedy() {
     let remedy = "no such file or folder; give the path of a project, of a folder with contracts, or of a .sol file";
     assert_eq!(Project::open(&missing, None).unwrap_err().to_string(), format!("{}: {remedy}", missing.display()));
     assert_eq!(Project::load(&missing).unwrap_err().to_string(), format!("{}: {remedy}", missing.display()));
-    assert!(matches!(Project::load(&tree.path("A.sol")), Err(ProjectError::NotAFolder { .. })));
+    std::assert_matches!(Project::load(&tree.path("A.sol")), Err(ProjectError::NotAFolder { .. }));
 }
 
 #[test]

@@ -72,6 +72,14 @@ pub enum Kind {
         ty: String,
         value: Expression,
     },
+    /// A variable that only annotations have. `key` is the key type of a mapping.
+    Ghost {
+        name: String,
+        key: Option<String>,
+        ty: String,
+    },
+    /// Assigns a value to a ghost variable, or to an entry of one.
+    Update(Expression, Expression),
     Macro(String, Vec<String>),
     /// A syntax error.
     Invalid(String),
@@ -101,8 +109,15 @@ impl Kind {
                 vec![it]
             }
             Self::Try(all) => all.iter().collect(),
+            Self::Update(target, value) => vec![target, value],
             other => Vec::from_iter(other.condition()),
         }
+    }
+
+    /// Its expressions with all their parts.
+    pub(super) fn all_parts(&self) -> Vec<&Expression> {
+        let mut parts = self.expressions();
+        Vec::from_iter(std::iter::from_fn(|| parts.pop().inspect(|part| parts.extend(part.parts()))))
     }
 
     /// The asserted condition, if it has one.

@@ -140,6 +140,11 @@ impl Expression {
         ["address", "payable", "uint", "int", "bytes", "type"].contains(&name)
     }
 
+    /// Whether it is a call of a built-in that reads the history of payments.
+    pub fn reads_payments(&self) -> bool {
+        matches!(self, Self::Call(callee, _) if matches!(callee.name(), Some("$paid" | "$received" | "$withdrawable")))
+    }
+
     /// The argument of `sum` or `unchecked_sum`.
     pub fn summed(&self) -> Option<&Self> {
         let Self::Call(callee, arguments) = self else { return None };

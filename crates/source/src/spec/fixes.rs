@@ -1,4 +1,4 @@
-//! An [`AnnotationFix`] turns a near miss into an annotation, corrects a name in one, or moves one that stops solc.
+//! An [`AnnotationFix`] turns a near miss into an annotation, corrects a name or a `;` in one, or moves one that stops solc.
 
 use super::{
     comment_blocks::{Block, blocks, is_documentation, lines, without_markers},
@@ -80,8 +80,13 @@ impl AnnotationFix {
         Some(Self { span, title: "Move the annotation out of the NatSpec".to_owned(), edits })
     }
 
-    /// The fix for the annotation at `span`, if its error proposes another name.
+    /// The fix for the annotation at `span`, if it only lacks its `;`, or if its error proposes another name.
     pub fn of_error(source: &str, span: Span, error: &str) -> Option<Self> {
+        let rest = source.get(span.end as usize..)?.trim_start_matches([' ', '\t']);
+        if error.contains("expected `;`") && (rest.starts_with(['\r', '\n']) || rest.starts_with("*/")) {
+            let edits = vec![(Span::new(span.end, span.end), ";".to_owned())];
+            return Some(Self { span, title: "Add the missing ;".to_owned(), edits });
+        }
         let (wrong, right) = unknown_name::proposal(error)?;
         let uses =
             tokens(source.get(..span.end as usize)?, span.start as usize).skip(2).filter(|token| token.text == wrong);

@@ -88,6 +88,20 @@ pub enum Operation {
     Calculate,
     /// Like `Show` for a whole number. A negative one is the value of the next operand.
     ShowWhole,
+    /// Forks to evaluate an `#update`.
+    Update,
+    /// Returns the ghost value with this key.
+    Ghost,
+    /// Ends the fork, and then sets the ghost value with this key to the second argument.
+    SetGhost,
+    /// Returns all that an account has sent to the contract. The second argument is a token, or zero for ether.
+    Paid,
+    /// The same for what the contract has sent to the account.
+    Received,
+    /// Lets this account make the next call, which may change state.
+    Pretend,
+    /// Undoes that call. Returns what it has paid the account, in this token or in ether.
+    Payout,
 }
 
 /// An operation on whole numbers.
@@ -119,7 +133,7 @@ impl Calculation {
 
 impl Operation {
     /// All operations, in discriminant order.
-    const ALL: [Self; 30] = {
+    const ALL: [Self; 37] = {
         use Operation::*;
         [
             Check,
@@ -152,6 +166,13 @@ impl Operation {
             Deleted,
             Calculate,
             ShowWhole,
+            Update,
+            Ghost,
+            SetGhost,
+            Paid,
+            Received,
+            Pretend,
+            Payout,
         ]
     };
 

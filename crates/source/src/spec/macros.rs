@@ -210,6 +210,11 @@ fn substitute(kind: Kind, replacement: &dyn Fn(&str) -> Option<Expression>) -> O
             });
             Kind::Define { name, parameters, returns, body }
         }
-        Kind::Assert(_) | Kind::Let(..) | Kind::Macro(..) | Kind::Invalid(_) => return None,
+        Kind::Assert(_)
+        | Kind::Let(..)
+        | Kind::Ghost { .. }
+        | Kind::Update(..)
+        | Kind::Macro(..)
+        | Kind::Invalid(_) => return None,
     })
 }

@@ -87,7 +87,7 @@ fn first_word(text: &str) -> &str {
 
 fn nearest(word: &str, has_hash: bool) -> Option<&'static str> {
     let word = word.to_lowercase();
-    let distances = KEYWORDS.iter().map(|(it, _)| (strsim::osa_distance(&word, it), *it));
+    let distances = KEYWORDS.iter().map(|(it, ..)| (strsim::osa_distance(&word, it), *it));
     let near = distances.filter(|(distance, it)| *distance <= it.len() / 4).min().map(|(_, it)| it);
     near.or_else(|| SYNONYMS.iter().find(|(it, _)| has_hash && *it == word).map(|(_, it)| *it))
 }

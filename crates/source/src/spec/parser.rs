@@ -92,11 +92,28 @@ impl<'a> Parser<'a> {
                 }
                 Kind::Define { name, parameters, returns, body: self.expect("=")?.expression()? }
             }
+            "ghost" => self.ghost()?,
+            "update" => Kind::Update(self.unary()?, self.expect(":=")?.expression()?),
             "macro" => Kind::Macro(self.name()?, self.expect("(")?.list(Self::name)?),
             _ => return Err(self.error(format!("`#{keyword}` is not an annotation"))),
         };
         self.expect(";")?;
         Ok(Parsed { kind, message, end: self.end })
+    }
+
+    /// `uint256 name` or `mapping(address => uint256) name`.
+    fn ghost(&mut self) -> Result<Kind> {
+        if !self.eat("mapping") {
+            let (ty, name) = self.declaration(&[])?;
+            return Ok(Kind::Ghost { name, key: None, ty });
+        }
+        let declared = joined(&self.expect("(")?.until(&[")"]));
+        let name = self.expect(")")?.name()?;
+        let types = declared.replace(' ', "");
+        match types.split_once("=>").filter(|(_, value)| !value.starts_with("mapping(")) {
+            Some((key, value)) => Ok(Kind::Ghost { name, key: Some(key.to_owned()), ty: value.to_owned() }),
+            None => Err(self.error("a ghost mapping has one key, as in `mapping(address => uint256)`".to_owned())),
+        }
     }
 
     fn path(&mut self) -> Result<Vec<AssignedStep>> {

@@ -5,8 +5,7 @@ use crate::project::suggestion;
 
 /// Rewords solc's `message` about the text `marked`; `None` if it is not about an unknown name.
 pub(crate) fn describe(message: &str, marked: &str, annotation: &Annotation, visible: &Visible<'_>) -> Option<String> {
-    let mut parts = annotation.kind.expressions();
-    let parts = Vec::from_iter(std::iter::from_fn(|| parts.pop().inspect(|part| parts.extend(part.parts()))));
+    let parts = annotation.kind.all_parts();
     if message.starts_with("Undeclared identifier") || message.starts_with("Identifier not found") {
         let names = visible.names(annotation.anchor as usize);
         let found = names.iter().find(|name| name.name == marked);

@@ -250,7 +250,11 @@ impl<'a> Flow<'a> {
                 parts.iter().map(|part| self.run(frame, part).under(part[0].text)).collect()
             }
             "(" | "[" if parts.len() > 1 => Value::tuple(parts.iter().map(|part| self.run(frame, part))),
-            _ => Some(self.run(frame, inside)).filter(|_| open == "(").unwrap_or_default(),
+            "(" => self.run(frame, inside),
+            _ => {
+                self.run(frame, inside);
+                Value::default()
+            }
         }
     }
 

@@ -140,7 +140,7 @@ impl<'a> Scopes<'a> {
     fn classify(&mut self, id: ScopeId, is_compiled_proxy: bool) {
         let is_proxy = is_compiled_proxy
             || self.inherits_proxy(id)
-            || (self.mentions(id, "fallback") && self.mentions(id, "delegatecall"));
+            || (self.has_fallback_code(id) && self.mentions(id, "delegatecall"));
         // A beacon does not delegate, but it has an `implementation`.
         let has_implementation = is_proxy || self.mentions(id, "implementation");
         let contract = &mut self.list[id];
@@ -157,6 +157,14 @@ impl<'a> Scopes<'a> {
         self.list[id].lineage.iter().any(|&ancestor| {
             let scope = &self.list[ancestor];
             scope.file.is_none() || scope.bases.contains(&"Proxy")
+        })
+    }
+
+    /// Whether a contract has a `fallback` that does anything. An empty one only accepts ether.
+    fn has_fallback_code(&self, id: ScopeId) -> bool {
+        self.list[id].lineage.iter().any(|&ancestor| {
+            let rest = self.list[ancestor].tokens.iter().map(|token| token.text).skip_while(|text| *text != "fallback");
+            rest.skip_while(|text| *text != "{").nth(1).is_some_and(|first| first != "}")
         })
     }
 

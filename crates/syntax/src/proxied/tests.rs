@@ -84,3 +84,11 @@ proptest! {
         prop_assert!(found("test/a.sol", &text).is_empty() && found("test/a.js", &text).is_empty());
     }
 }
+
+#[test]
+fn a_contract_with_an_empty_fallback_is_no_proxy() {
+    let members = "function run() public { new Staker(address(new Box())); } }
+        contract Staker { constructor(address box) {} fallback() external payable {}
+            function stake() external { adapter.delegatecall(data); }";
+    assert!(in_solidity(members).is_empty());
+}

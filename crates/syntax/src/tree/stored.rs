@@ -34,13 +34,15 @@ impl StoredTree {
 }
 
 fn pack(tree: &FlatTree) -> Option<String> {
-    let (bytes, mut deflated) = (postcard::to_allocvec(tree).ok()?, Vec::new());
+    let bytes = postcard::to_vec(tree).ok()?;
+    let mut deflated = Vec::new();
     DeflateEncoder::new(&bytes[..], Compression::new(3)).read_to_end(&mut deflated).ok()?;
     Some(STANDARD.encode(deflated))
 }
 
 fn unpack(packed: &str) -> Option<FlatTree> {
-    let (deflated, mut bytes) = (STANDARD.decode(packed).ok()?, Vec::new());
+    let deflated = STANDARD.decode(packed).ok()?;
+    let mut bytes = Vec::new();
     DeflateDecoder::new(&deflated[..]).read_to_end(&mut bytes).ok()?;
     postcard::from_bytes(&bytes).ok()
 }

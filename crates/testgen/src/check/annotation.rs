@@ -8,13 +8,14 @@ mod terms;
 mod writes;
 
 use super::{
-    condition::{is_constant, negated, without_subtraction},
+    condition::{is_constant, without_subtraction},
     values::{Expr, type_name},
 };
 use crate::{
     abi::bare,
     last_step::Replay,
     model::{Check, Claim, ExpectedEnd, Statement, code_of, simple, uses},
+    outcome::{has_to_succeed, precedes_call},
     replay::Replayed,
     write::Writer,
 };
@@ -27,7 +28,7 @@ use bellwether_finding::{Finding, failed_clause};
 use bellwether_oracle::proof::BrokenAnnotation;
 use bellwether_source::{
     compile::Span,
-    spec::{Annotation, Class, Expression, Kind, RevertKeyword},
+    spec::{Annotation, Class, Expression, Kind},
 };
 use std::collections::BTreeMap;
 
@@ -58,7 +59,14 @@ pub(super) fn check(
     if harness.calls.property(transaction.call).is_some() {
         return Err("it is false inside of a test, and forge does not check annotations");
     }
+    if matches!(annotation.kind, Kind::IfSucceeds(_)) && has_to_succeed(finding) == Some(false) {
+        return Ok(Check { ending: ExpectedEnd::Reverts(None), ..Check::default() });
+    }
     let position = Position::of(finding, broken, annotation, replay)?;
+    if matches!(annotation.kind, Kind::Outcome(..)) {
+        let ending = if broken.has_reverted { ExpectedEnd::Succeeds(None) } else { ExpectedEnd::Reverts(None) };
+        return Ok(Check { ending, ..Check::default() });
+    }
     let layout = harness.programs.layout(&harness.build, broken.contract).ok_or(HIDDEN)?;
     let mut clauses = Clauses {
         replayed,
@@ -73,36 +81,36 @@ pub(super) fn check(
         depth: 0,
         bound: Vec::new(),
     };
-    if let Kind::Outcome(keyword, _) = annotation.kind {
-        return Ok(clauses.outcome(keyword, &clause));
-    }
     if broken.is_wide {
         return Err(WIDE);
     }
-    if matches!(annotation.kind, Kind::IfUpdated(_)) {
-        clauses.return_if_unchanged(annotation)?;
-    }
-    for guard in &guards {
-        let is_false = clauses.term(&negated(guard))?.code;
-        // A condition on the call's own arguments is true, as it was in the finding.
-        if !is_constant(&is_false) {
-            clauses.lines[1].push(simple!("if ({is_false}) return"));
-        }
-    }
+    let is_updated =
+        matches!(annotation.kind, Kind::IfUpdated(_)).then(|| clauses.is_updated(annotation)).transpose()?;
+    // The earlier calls have made these guards true.
+    let guards = guards.iter().filter(|guard| !precedes_call(guard));
+    let conditions = is_updated.iter().chain(guards).map(|guard| Ok((guard, clauses.term(guard)?.code)));
+    let mut conditions = conditions.collect::<Result<Vec<_>>>()?;
+    // A condition on the call's own arguments is true, as it was in the finding.
+    conditions.retain(|(_, code)| !is_constant(code));
+    let needs_brackets = |guard: &Expression| {
+        conditions.len() > 1 && matches!(guard, Expression::Binary("||", _) | Expression::Conditional(_))
+    };
+    let condition =
+        conditions.iter().map(|(guard, code)| if needs_brackets(guard) { format!("({code})") } else { code.clone() });
+    let (condition, first) = (Vec::from_iter(condition).join(" && "), clauses.lines[1].len());
     let claim = clauses.claim(&clause)?;
     clauses.lines[1].push(Statement::Assert(claim));
+    if !condition.is_empty() {
+        let body = clauses.lines[1].split_off(first);
+        clauses.lines[1].push(Statement::Block(format!("if ({condition})"), body));
+    }
 
     let uses_result = uses(&code_of(&clauses.lines[1]), "result");
     let result = match position.function() {
         Some(function) if uses_result => function.outputs.first(),
         _ => None,
     };
-    let ending = match annotation.kind {
-        // An invariant held before the call.
-        Kind::Invariant(_) if replay.before.moment() == replay.after.moment() => ExpectedEnd::Any,
-        _ => ExpectedEnd::IfSucceeds(result.map(|it| it.ty.clone())),
-    };
-    Ok(clauses.finish(ending))
+    Ok(clauses.finish(ExpectedEnd::Succeeds(result.map(|it| it.ty.clone()))))
 }
 
 /// Where the last call checks the annotation.
@@ -214,50 +222,12 @@ impl Clauses<'_, '_> {
         })
     }
 
-    /// A fix may leave an annotated variable alone.
-    fn return_if_unchanged(&mut self, annotation: &Annotation) -> Result<()> {
+    /// The condition that the call has changed an annotated variable.
+    fn is_updated(&self, annotation: &Annotation) -> Result<Expression> {
         let is_annotated =
             |field: &&StorageField| field.declaration.is_some_and(|(_, span)| span.start == annotation.anchor);
         let variable = Expression::Name(self.layout.fields.iter().find(is_annotated).ok_or(HIDDEN)?.name.clone());
-        let is_kept = Expression::Binary("==", Box::new([variable.clone(), Expression::Old(Box::new(variable))]));
-        let is_kept = self.term(&is_kept)?.code;
-        self.lines[1].push(simple!("if ({is_kept}) return"));
-        Ok(())
-    }
-
-    /// Asserts that the call ends the other way. A fix may instead change the condition, so the test reads it if it can.
-    fn outcome(mut self, keyword: RevertKeyword, condition: &Expression) -> Check {
-        self.is_old = true;
-        let other_end = if self.broken.has_reverted { ExpectedEnd::Succeeds(None) } else { ExpectedEnd::Reverts(None) };
-        // On entry, a balance already includes the call's value.
-        let reads_balance = condition.any(&|it| matches!(it, Expression::Member(_, name) if name == "balance"));
-        let is_exact = keyword == RevertKeyword::RevertsIff;
-        let read = self.term(&if is_exact { condition.clone() } else { negated(&self.about_state(condition)) });
-        let is_readable = !self.broken.is_wide && !reads_balance && !self.lines[0].is_empty();
-        let code = match read {
-            Ok(condition) if is_readable => condition.code,
-            _ => return Check { ending: other_end, ..Check::default() },
-        };
-        if is_exact {
-            self.lines[1].push(Statement::Assert(Claim::True(format!("success != ({code})"))));
-            return self.finish(ExpectedEnd::Captured { success: true, output: false });
-        }
-        self.lines[0].push(simple!("if ({code}) return"));
-        self.finish(other_end)
-    }
-
-    /// A condition without the parts of a conjunction that only check the call's arguments. Those hold, as they did in the finding.
-    fn about_state(&self, condition: &Expression) -> Expression {
-        let Expression::Binary("&&", sides) = condition else { return condition.clone() };
-        let reads_state = |part: &Expression| match part {
-            Expression::Call(callee, _) => !callee.is_conversion(),
-            _ => self.state_variable(part).is_some(),
-        };
-        match sides.each_ref().map(|side| side.any(&reads_state)) {
-            [true, false] => self.about_state(&sides[0]),
-            [false, true] => self.about_state(&sides[1]),
-            _ => Expression::Binary("&&", Box::new(sides.each_ref().map(|side| self.about_state(side)))),
-        }
+        Ok(Expression::Binary("!=", Box::new([variable.clone(), Expression::Old(Box::new(variable))])))
     }
 
     /// A value as an expression. It gets a variable if it is long, or read before the call. Inside of a quantifier there is none, to

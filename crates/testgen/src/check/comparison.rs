@@ -8,8 +8,6 @@ use super::{
 use crate::{
     abi::bare,
     model::{Check, Claim, ExpectedEnd, Statement, code_of, simple, uses},
-    observed::Ended,
-    replay::Replayed,
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::Status;
@@ -26,11 +24,7 @@ pub(super) fn check(terms: &mut Terms<'_, '_>, law: &Law) -> Check {
         _ => {}
     }
     let after = assertion(terms, law);
-    let ending = match () {
-        () if uses(&code_of(&after), "result") => ExpectedEnd::IfSucceeds(Some(terms.returned.clone())),
-        () if applies_after_revert(law, terms.replayed) => ExpectedEnd::Any,
-        () => ExpectedEnd::IfSucceeds(None),
-    };
+    let ending = ExpectedEnd::Succeeds(uses(&code_of(&after), "result").then(|| terms.returned.clone()));
     Check { ending, after, ..Check::default() }
 }
 
@@ -75,29 +69,6 @@ fn class_of(terms: &Terms<'_, '_>, Law { observed, relation, bound, .. }: &Law) 
         // A slot that holds an account is compared with that account's name.
         (Term::Read(Place::Slot { .. }, _), Term::Number(word)) if is_account(word) => Class::Address,
         _ => terms.class(observed).or(terms.class(bound)).unwrap_or(Class::Unsigned),
-    }
-}
-
-/// Whether a test may assert a comparison after a revert too: it holds if the last call changes nothing, or that call reverts anyway.
-fn applies_after_revert(law: &Law, replayed: &Replayed<'_>) -> bool {
-    let (last, mut states) = (&replayed.last, replayed.states());
-    states[0] = &last.before;
-    let (run, mut executor) =
-        (Ended { states: &states, outcome: &last.outcome, moved: &Default::default() }, last.harness.executor());
-    let sides = [&law.observed, &law.bound];
-    // What a getter returns may grow with time.
-    let has_waited = last.before.moment() != last.after.moment() && sides.into_iter().any(calls_getter);
-    let holds = match sides.map(|side| run.value(&mut executor, side)) {
-        [Some(observed), Some(bound)] => law.relation.holds([observed, bound]),
-        _ => false,
-    };
-    holds && !has_waited || last.outcome.status != Status::Success
-}
-
-fn calls_getter(term: &Term) -> bool {
-    match term {
-        Term::Sum(terms) => terms.iter().any(calls_getter),
-        term => matches!(term, Term::Read(Place::Getter(_), _)),
     }
 }
 

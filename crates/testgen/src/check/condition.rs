@@ -33,19 +33,6 @@ pub(super) fn without_subtraction(expression: &Expression) -> Expression {
     }
 }
 
-/// The opposite of a condition, without a `!` where another operator says the same.
-pub(super) fn negated(condition: &Expression) -> Expression {
-    const OPPOSITES: [(&str, &str); 6] =
-        [("==", "!="), ("!=", "=="), ("<", ">="), (">=", "<"), (">", "<="), ("<=", ">")];
-    let opposite = |operator| OPPOSITES.iter().find(|(own, _)| *own == operator).map(|(_, opposite)| *opposite);
-    match (condition, condition.comparison().and_then(|(operator, sides)| Some((opposite(operator)?, sides)))) {
-        (_, Some((operator, sides))) => Expression::Binary(operator, Box::new(sides.clone())),
-        (Expression::Unary("!", inner), _) => (**inner).clone(),
-        (Expression::Binary("&&", sides), _) => Expression::Binary("||", Box::new(sides.each_ref().map(negated))),
-        _ => Expression::Unary("!", Box::new(condition.clone())),
-    }
-}
-
 /// Whether a test can read this field of the block itself. Via-IR would take it for constant.
 pub(crate) fn is_clock(operand: &str) -> bool {
     matches!(operand, "block.timestamp" | "block.number")
@@ -57,26 +44,4 @@ pub(super) fn is_constant(code: &str) -> bool {
         .into_iter()
         .filter(|token| token.text.starts_with(|first: char| first.is_alphabetic() || first == '_'));
     names.all(|name| CONSTANT_WORDS.contains(&name.text))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_negation_takes_the_opposite_operator() {
-        let name = |name: &str| Expression::Name(name.to_owned());
-        let binary = |operator, left, right| Expression::Binary(operator, Box::new([left, right]));
-        let is_less = binary("<", name("a"), name("b"));
-        let both = binary("&&", is_less.clone(), Expression::Unary("!", Box::new(name("paused"))));
-        let either = binary("||", is_less.clone(), name("open"));
-        let texts = [is_less, both, either].map(|condition| negated(&condition).to_string());
-        assert_eq!(texts, ["a >= b", "a >= b || paused", "!(a < b || open)"]);
-    }
-
-    #[test]
-    fn only_literals_are_constant() {
-        assert!(is_constant("uint256(1e16) < 0.01 ether"));
-        assert!(!is_constant("vault.total() < 1 ether") && !is_constant("result == 0"));
-    }
 }

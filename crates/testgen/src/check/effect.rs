@@ -12,6 +12,7 @@ use crate::{
     write::Writer,
 };
 use alloy_primitives::hex;
+use bellwether_evm::evm::Status;
 use bellwether_finding::Finding;
 use bellwether_oracle::experiment::{CheckFailure, Effect, Query, Term};
 use bellwether_source::spec::Class;
@@ -34,7 +35,10 @@ pub(super) fn check(terms: &mut Terms<'_, '_>, finding: &Finding, effect: &Effec
     };
     let (recording, condition) = match effect {
         Effect::Success if is_wanted => return Ok(Check { ending: ExpectedEnd::Succeeds(None), ..check }),
-        Effect::Success => return Ok(Check { ending: ExpectedEnd::Reverts(None), ..check }),
+        // The last two lack a guard.
+        Effect::Success | Effect::Delegation(_) | Effect::Destruction => {
+            return Ok(Check { ending: ExpectedEnd::Reverts(None), ..check });
+        }
         Effect::FailedCheck(failure) => return Ok(no_failure(terms, *failure)),
         Effect::StaleRead(query) => return no_stale_read(terms, query),
         Effect::LockedEther(count) => return Ok(no_locked_ether(terms, *count)),
@@ -75,8 +79,6 @@ pub(super) fn check(terms: &mut Terms<'_, '_>, finding: &Finding, effect: &Effec
             check.after.push(Statement::comment("The argument that the overflow results in."));
             (Some(RECORD_CALLS), format!("_hasPassed({}, {position}, {})", function(writer, *selector), number(*word)))
         }
-        Effect::Delegation(code) => (Some(RECORD_CALLS), format!("_delegatesTo({})", writer.address(*code))),
-        Effect::Destruction => (Some(RECORD_CALLS), "_destroys()".to_owned()),
         Effect::SharedSlot(account, slot) => {
             let slot = explained("The slot of a variable that the contract's own code uses.", "slot", bytes32(*slot));
             (None, format!("_shares({}, {slot})", writer.address(*account)))
@@ -85,17 +87,22 @@ pub(super) fn check(terms: &mut Terms<'_, '_>, finding: &Finding, effect: &Effec
     };
     check.before.extend(recording.map(|code| simple!("{code}")));
     check.after.push(Statement::Assert(if is_wanted { Claim::True(condition) } else { Claim::False(condition) }));
-    if is_wanted {
-        let has_result = uses(&code_of(&check.after), "result");
-        check.ending = ExpectedEnd::IfSucceeds(has_result.then(|| terms.returned.clone()));
-    }
+    check.ending = ExpectedEnd::Succeeds(uses(&code_of(&check.after), "result").then(|| terms.returned.clone()));
     Ok(check)
 }
 
 fn no_failure(terms: &Terms<'_, '_>, failure: CheckFailure) -> Check {
     let (writer, mut check) = (terms.writer, Check::default());
     let claim = match failure {
-        CheckFailure::Panic(code) => return Check { ending: ExpectedEnd::NoPanic(code), ..check },
+        // The call itself fails the test.
+        _ if terms.replayed.last.outcome.status != Status::Success => return check,
+        CheckFailure::Panic(_) => return check,
+        CheckFailure::BurntGas => {
+            check.before =
+                vec![Statement::comment("A failing assertion consumes all gas."), simple!("uint256 gas = gasleft()")];
+            check.gas = Some(GAS.0);
+            Claim::Compare("gas - gasleft()".into(), "<", GAS.1.into())
+        }
         CheckFailure::CaughtPanic(code, None) => {
             check.before.push(simple!("{RECORD_CALLS}"));
             Claim::False(format!("_revertsInside(abi.encodeWithSignature(\"Panic(uint256)\", {code:#04x}))"))
@@ -110,16 +117,6 @@ fn no_failure(terms: &Terms<'_, '_>, failure: CheckFailure) -> Check {
                 simple!("_watchReverts({snapshot}, {})", function(writer, selector)),
             ]);
             Claim::False(format!("_hasPassed(bytes4(keccak256(\"Panic(uint256)\")), 0, {code:#04x})"))
-        }
-        CheckFailure::BurntGas => {
-            check.before =
-                vec![Statement::comment("A failing assertion consumes all gas."), simple!("uint256 gas = gasleft()")];
-            check.gas = Some(GAS.0);
-            // A failed creation leaves its creator 1/64 of the gas.
-            match terms.replayed.last.is_deployment {
-                true => Claim::Compare("gasleft()".into(), ">", "gas / 32".into()),
-                false => Claim::Compare("gas - gasleft()".into(), "<", GAS.1.into()),
-            }
         }
         CheckFailure::Log => {
             check.before.push(simple!("{RECORD_LOGS}"));
@@ -152,21 +149,21 @@ fn no_stale_read(terms: &mut Terms<'_, '_>, query: &Query) -> Result<Check> {
 fn no_locked_ether(terms: &Terms<'_, '_>, instructions: Option<usize>) -> Check {
     let (writer, last) = (terms.writer, &terms.replayed.last);
     let callee = writer.address(last.calls.first().map_or(writer.harness.calls.main().address, |call| call.target));
-    let (comment, claim) = match instructions {
+    let (comment, condition) = match instructions {
         Some(count) => (
             "A contract that accepts ether needs code that can send it.",
-            Claim::Compare(format!("_sendingInstructions({callee})"), ">", count.to_string()),
+            format!("_sendingInstructions({callee}) > {count}"),
         ),
         None => {
             let pays = [last.call.sender, World::owner()]
                 .map(|sender| format!("_paysOut({callee}, {})", writer.address(sender)));
-            ("A contract that accepts ether needs a function that sends it.", Claim::True(pays.join(" || ")))
+            ("A contract that accepts ether needs a function that sends it.", pays.join(" || "))
         }
     };
     Check {
         // A typed call would no longer compile once the function is not payable.
         ending: ExpectedEnd::Captured { success: true, output: false },
-        after: vec![simple!("if (!success) return"), Statement::comment(comment), Statement::Assert(claim)],
+        after: vec![Statement::comment(comment), Statement::Assert(Claim::True(format!("!success || {condition}")))],
         ..Check::default()
     }
 }

@@ -64,8 +64,8 @@ fn of_getter(writer: &Writer<'_>, probe: &SlotProbe) -> Option<(Statement, Claim
     let class = Class::of(&function.outputs.first()?.ty.to_string())?;
     let calldata = probe.call.calldata(calls);
     let mut arguments = Vec::new();
-    for (input, word) in function.inputs.iter().zip(calldata.get(4..)?.chunks_exact(32)) {
-        arguments.push(writer.literal(Class::of(&input.ty.to_string())?, U256::from_be_slice(word)));
+    for (input, word) in function.inputs.iter().zip(bellwether_evm::abi_words(calldata.get(4..)?)) {
+        arguments.push(writer.literal(Class::of(&input.ty.to_string())?, word));
     }
     let main = calls.main().address;
     let account = writer.address(main);

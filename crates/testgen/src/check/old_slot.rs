@@ -2,7 +2,7 @@
 
 use super::values::{bits, bytes32, number};
 use crate::{
-    model::{Check, Claim, ExpectedEnd, Statement, simple},
+    model::{Check, Claim, Statement, simple},
     write::Writer,
 };
 use alloy_primitives::Address;
@@ -40,6 +40,5 @@ pub(super) fn check(writer: &Writer<'_>, old: &OldSlot) -> Check {
             Claim::False(is_accessed)
         }
     };
-    let ending = if old.sequence.transactions.is_empty() { ExpectedEnd::Succeeds(None) } else { ExpectedEnd::Any };
-    Check { before, ending, after: vec![Statement::Assert(claim)], ..Check::default() }
+    Check { before, after: vec![Statement::Assert(claim)], ..Check::default() }
 }

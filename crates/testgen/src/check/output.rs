@@ -76,7 +76,7 @@ pub(super) fn returned_data(writer: &Writer<'_>, replay: &Replay<'_>, data: &[u8
 }
 
 /// Revert data by its message, its panic or the name of its error.
-pub(super) fn error(writer: &Writer<'_>, data: &[u8]) -> ExpectedError {
+pub(crate) fn error(writer: &Writer<'_>, data: &[u8]) -> ExpectedError {
     if let Some(reason) = revert_string(data) {
         let literal = solidity_string(&reason);
         // A short literal would fit the overload for a selector too.

@@ -28,7 +28,7 @@ pub(crate) fn of_pins(
             Assertion::Ends(false, data) => {
                 check.ending = ExpectedEnd::Reverts(data.as_ref().map(|data| output::error(writer, data)));
             }
-            Assertion::Prepared | Assertion::Balance(..) | Assertion::Stores(..) | Assertion::Holds(_) => {}
+            Assertion::Balance(..) | Assertion::Stores(..) | Assertion::Holds(_) => {}
             Assertion::Emits(logs) | Assertion::Event(logs, _) => {
                 if let Assertion::Event(_, at) = assertion
                     && let Some(expectation) = event::expectation(writer, &logs[*at])

@@ -7,6 +7,7 @@ use crate::{
     model::{Check, Claim, ExpectedEnd, Statement, simple},
     slot_getter,
 };
+use alloy_primitives::U256;
 use bellwether_evm::evm::{SlotAccess, Status};
 use bellwether_finding::Finding;
 use bellwether_source::spec::Class;
@@ -25,8 +26,17 @@ pub(super) fn check(terms: &mut Terms<'_, '_>, finding: &Finding) -> Check {
         let value = terms.term(&reading, terms.class(&reading).unwrap_or(Class::Unsigned));
         pairs.push((value.code, bare(&writer.literal(value.class, word).code)));
     }
-    if has_output {
-        after.insert(0, simple!("if (!success) return"));
+    let mut ending = ExpectedEnd::Succeeds(None);
+    let function = replay.transaction.as_ref().map(|call| replay.harness.calls.function(call.call));
+    let is_one_word =
+        function.is_some_and(|it| matches!(&it.outputs[..], [only] if only.ty.to_string() == terms.returned));
+    let word = U256::try_from_be_slice(&replay.outcome.output).filter(|_| has_output && is_one_word);
+    if let Some((class, word)) = Class::of(&terms.returned).zip(word) {
+        ending = ExpectedEnd::Succeeds(Some(terms.returned.clone()));
+        pairs.push(("result".to_owned(), bare(&writer.literal(class, word).code)));
+    } else if has_output {
+        ending = ExpectedEnd::Captured { success: true, output: true };
+        after.insert(0, Statement::Assert(Claim::True("success".to_owned())));
         after.push(simple!("bytes memory wrongOutput = {}", returned_data(writer, replay, &replay.outcome.output)));
         pairs.push(("keccak256(output)".to_owned(), "keccak256(wrongOutput)".to_owned()));
     }
@@ -41,7 +51,5 @@ pub(super) fn check(terms: &mut Terms<'_, '_>, finding: &Finding) -> Check {
             after.push(Statement::Assert(Claim::False(name)));
         }
     }
-    let ending =
-        if has_output { ExpectedEnd::Captured { success: true, output: true } } else { ExpectedEnd::IfSucceeds(None) };
     Check { ending, after, ..Check::default() }
 }

@@ -24,17 +24,15 @@ pub(super) fn check(writer: &Writer<'_>, shared: &SharedSlot) -> Check {
         }
         _ => Some("hex\"00000000\"".to_owned()),
     });
-    match data {
-        Some(data) => {
-            let (artifact, is_used) = (solidity_string(&writer.artifact(*owner)), writer.local("isUsed"));
-            before.extend([
-                simple!("bool {is_used} = _accesses({artifact}, {data}, {at})"),
-                Statement::comment("Moving that variable is a valid fix."),
-                simple!("if (!{is_used}) return"),
-            ]);
-        }
-        None => before.insert(1, Statement::comment("Delete this test if your fix moves that variable.")),
-    }
+    let is_used = data.map(|data| {
+        let (artifact, is_used) = (solidity_string(&writer.artifact(*owner)), writer.local("isUsed"));
+        before.push(simple!("bool {is_used} = _accesses({artifact}, {data}, {at})"));
+        is_used
+    });
+    let assertion = |claim: Claim| match &is_used {
+        Some(is_used) => vec![Statement::Block(format!("if ({is_used})"), vec![Statement::Assert(claim)])],
+        None => vec![Statement::comment("Delete this test if your fix moves that variable."), Statement::Assert(claim)],
+    };
     let store = |slot: &str, word: U256| simple!("vm.store({account}, {slot}, {})", bytes32(word));
     before.extend(lists.iter().map(|list| store(&bytes32(*list), U256::ONE)));
     let [first, second] = match *effect {
@@ -44,7 +42,7 @@ pub(super) fn check(writer: &Writer<'_>, shared: &SharedSlot) -> Check {
             let value = bits(&format!("vm.load({account}, {at})"), *mask);
             let claim =
                 Claim::Compare(format!("uint256({value})"), "==", number((word & *mask) >> mask.trailing_zeros()));
-            return Check { before, after: vec![Statement::Assert(claim)], ..Check::default() };
+            return Check { before, after: assertion(claim), ..Check::default() };
         }
     };
     let [snapshot, expected] = ["snapshot", "expected"].map(|it| writer.local(it));
@@ -55,7 +53,7 @@ pub(super) fn check(writer: &Writer<'_>, shared: &SharedSlot) -> Check {
     }
     before.push(store(&at, first));
     again.push(store(&at, second));
-    let after = vec![Statement::Assert(Claim::SameBytes("abi.encode(success, output)".to_owned(), expected))];
+    let after = assertion(Claim::SameBytes("abi.encode(success, output)".to_owned(), expected));
     let ending = ExpectedEnd::Captured { success: true, output: true };
     Check { before, ending, again: Some(again), after, ..Check::default() }
 }

@@ -10,7 +10,7 @@ use crate::{
 use alloy_primitives::{U256, hex, keccak256};
 use bellwether_finding::{Finding, owner};
 use bellwether_oracle::{
-    experiment::{Change, Effect, Excuse, Law, Place, Query, Term},
+    experiment::{Change, Effect, Law, Place, Query, Term},
     oracle::Cause,
 };
 use bellwether_source::spec::Class;
@@ -38,7 +38,7 @@ impl<'a, 'w> Terms<'a, 'w> {
         }
     }
 
-    /// Writes what a law is given, and the returns for its excuses.
+    /// Writes what a law is given.
     pub(super) fn prepare(&mut self, finding: &Finding, law: &Law) {
         if law.given.iter().any(|change| matches!(change, Change::Store { .. })) {
             self.add(1, Statement::comment("Storage as the previous version left it."));
@@ -47,26 +47,13 @@ impl<'a, 'w> Terms<'a, 'w> {
             (&law.observed, &law.bound, finding.violation.cause)
         {
             self.add(1, Statement::Comment(format!("The slot of {}.", owner(self.writer.harness, declaration))));
-            if law.unless.is_empty() {
+            if law.only_if.is_none() {
                 self.add(1, Statement::comment("Update it if your fix moves that variable."));
             }
         }
         for change in &law.given {
             let statements = self.change(change);
             statements.into_iter().for_each(|statement| self.add(1, statement));
-        }
-        for Excuse { term, below, reason } in &law.unless {
-            let value = self.term(term, self.class(term).unwrap_or(Class::Unsigned));
-            let condition = match value.class {
-                Class::Bool => format!("!{}", value.code),
-                _ if *below == U256::ONE && matches!(term, Term::Read(Place::Slot { .. }, _)) => {
-                    format!("{} == 0", value.code)
-                }
-                _ => format!("{} < {}", value.code, number(*below)),
-            };
-            let calls = usize::from(!matches!(term, Term::Has(_)));
-            self.add(calls, Statement::comment(reason));
-            self.add(calls, simple!("if ({condition}) return"));
         }
     }
 

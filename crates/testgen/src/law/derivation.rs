@@ -5,7 +5,7 @@ use crate::{last_step::Replay, replay::Replayed, slot_getter};
 use alloy_primitives::{Address, U256};
 use bellwether_finding::Finding;
 use bellwether_oracle::{
-    experiment::{Asset, Divergence, Effect, Excuse, Law, Place, Query, Relation, Term, magnitude},
+    experiment::{Asset, Divergence, Effect, Law, Place, Query, Relation, Term, magnitude},
     oracle::{Arrival, Grounds, OutOfOrder},
 };
 use bellwether_world::{input::InstanceId, world::attacker};
@@ -120,8 +120,7 @@ impl Derivation<'_, '_> {
         let last = self.last();
         let attacker = last.transaction.as_ref().and_then(|call| Some(call.callback.as_deref()?.account));
         if let Some(account) = attacker.filter(|account| attacker::has_succeeded(&last.after, *account)) {
-            let (term, reason) = (Term::Has(Effect::Callback(account)), "Rejecting the reentrant call is a valid fix.");
-            law.unless.push(Excuse { term, below: U256::ONE, reason });
+            law.only_if = Some(Term::Has(Effect::Callback(account)));
         }
         law
     }

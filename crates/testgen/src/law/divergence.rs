@@ -91,7 +91,5 @@ fn gainers(divergence: &Divergence, relation: Relation) -> Option<&[Address]> {
 }
 
 fn words(logs: &[Log]) -> impl Iterator<Item = U256> {
-    let chunks =
-        logs.iter().flat_map(|log| log.topics().iter().map(|topic| &topic[..]).chain(log.data.data.chunks_exact(32)));
-    chunks.map(U256::from_be_slice)
+    logs.iter().flat_map(bellwether_evm::log_words)
 }

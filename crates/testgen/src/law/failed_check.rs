@@ -60,6 +60,7 @@ fn panics_again(replay: &Replay<'_>, code: u64) -> bool {
             value: call.value,
             moment: replay.after.moment(),
             gas_limit: None,
+            is_batched: false,
             scripted: None,
         };
         is_panic(&executor.execute(&replay.after, &call), code)

@@ -47,7 +47,7 @@ impl Getter {
             CallTarget::Create(..) => &[],
         };
         let sender = U256::from_be_slice(replay.call.sender.as_slice());
-        let keys = || std::iter::once(sender).chain(data.chunks_exact(32).map(U256::from_be_slice)).take(MAX_KEYS);
+        let keys = || std::iter::once(sender).chain(bellwether_evm::abi_words(data)).take(MAX_KEYS);
         let mut candidates = Vec::new();
         for function in contract.abi.functions() {
             let selector = function.selector().0;
@@ -76,6 +76,7 @@ impl Getter {
             value: U256::ZERO,
             moment: replay.after.moment(),
             gas_limit: None,
+            is_batched: false,
             scripted: None,
         };
         let mut returned = |state| {

@@ -206,8 +206,7 @@ impl Derivation<'_, '_> {
             return Some(self.of_slot(account, slot));
         }
         self.last().calls.iter().filter(|call| call.depth > 0).find_map(|call| {
-            let position =
-                call.input.get(4..)?.chunks_exact(32).position(|it| U256::from_be_slice(it) == wrap.word())?;
+            let position = bellwether_evm::abi_words(call.input.get(4..)?).position(|it| it == wrap.word())?;
             Some(Law::never(Effect::Leak { word: wrap.word(), argument: Some((call.selector()?, position)) }))
         })
     }

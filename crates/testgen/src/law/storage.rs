@@ -8,7 +8,7 @@ use crate::transient::{Transient, TransientUse};
 use alloy_primitives::{U256, U512};
 use bellwether_evm::evm::FailureKind;
 use bellwether_oracle::{
-    experiment::{Change, Effect, Excuse, Law, Place, Term},
+    experiment::{Change, Effect, Law, Place, Term},
     oracle::{Compared, Overwriting, StoredRead, overwritten_by_pointer},
 };
 use bellwether_source::compile::SourceRange;
@@ -92,8 +92,7 @@ impl Derivation<'_, '_> {
     fn untouched(&self, place: Place) -> Law {
         let term = place.clone().before();
         let has_value = self.replayed.value(&term).is_some_and(|value| !value.is_zero());
-        let moved = Excuse { term, below: U256::ONE, reason: "Moving the variable is a valid fix." };
-        Law { unless: Vec::from_iter(has_value.then_some(moved)), ..unchanged(place) }
+        Law { only_if: has_value.then_some(term), ..unchanged(place) }
     }
 
     /// The proxy's variable that delegated code changes.

@@ -185,27 +185,6 @@
         }
     }
 
-    // Whether the recorded calls ran this code on the storage of another contract without a revert.
-    function _delegatesTo(address code) internal returns (bool) {
-        RecordedAccess[] memory accesses = _recordedAccesses();
-        for (uint256 i = 0; i < accesses.length; i++) {
-            // 1 is DELEGATECALL, 2 is CALLCODE.
-            bool isDelegate = accesses[i].kind == 1 || accesses[i].kind == 2;
-            if (isDelegate && accesses[i].account == code && !accesses[i].reverted) return true;
-        }
-        return false;
-    }
-
-    // Whether the recorded calls destroyed a contract without a revert.
-    function _destroys() internal returns (bool) {
-        RecordedAccess[] memory accesses = _recordedAccesses();
-        for (uint256 i = 0; i < accesses.length; i++) {
-            // 5 is SELFDESTRUCT.
-            if (accesses[i].kind == 5 && !accesses[i].reverted) return true;
-        }
-        return false;
-    }
-
     // A recorded storage access.
     struct RecordedSlot {
         address account;

@@ -1,6 +1,6 @@
 //! The name of a finding's test, the rule in its comment, and the message with which it fails.
 
-use crate::{law::compares_blocks, spelling::variable_name};
+use crate::{law::compares_blocks, outcome::has_to_succeed, spelling::variable_name};
 use bellwether_finding::{Finding, failed_clause};
 use bellwether_oracle::{
     experiment::{Effect, Law},
@@ -58,15 +58,18 @@ fn expectation(finding: &Finding, law: &Law) -> String {
     observed.map_or_else(|| format!("no{}", oracle.to_upper_camel_case()), str::to_owned)
 }
 
+/// The word for what the last call has to do, if its annotation says no more.
+pub(super) fn outcome(finding: &Finding) -> Option<&'static str> {
+    has_to_succeed(finding).map(|succeeds| if succeeds { "succeeds" } else { "reverts" })
+}
+
 /// The label of the broken annotation, or its false clause in words.
 fn of_annotation(finding: &Finding) -> Option<String> {
     let broken = finding.proof.annotation()?;
     let annotation = broken.written(&finding.harness)?;
     let label = annotation.message.as_deref().filter(|label| label.is_ascii()).map(variable_name);
-    let words = match annotation.kind {
-        Kind::Outcome(..) => Some(if broken.has_reverted { "succeeds" } else { "reverts" }.to_owned()),
-        _ => clause_name(&failed_clause(broken, &finding.harness)?.1),
-    };
+    let clause = || clause_name(&failed_clause(broken, &finding.harness)?.1);
+    let words = outcome(finding).map(str::to_owned).or_else(clause);
     label.into_iter().chain(words).find(|name| (1..=MAX_EXPECTATION).contains(&name.len()))
 }
 
@@ -151,9 +154,12 @@ fn comment_lines(text: &str) -> Vec<String> {
     lines
 }
 
-/// The false clause of an annotation without a label, or else the finding's title.
+/// The label or the false clause of an annotation, or else the finding's title.
 pub(crate) fn failure_message(finding: &Finding) -> String {
-    let broken = finding.proof.annotation().filter(|_| stated_rule(finding).is_some_and(|it| it.message.is_none()));
+    if let Some(label) = stated_rule(finding).and_then(|rule| rule.message.clone()).filter(|label| !label.is_empty()) {
+        return label;
+    }
+    let broken = finding.proof.annotation().filter(|_| stated_rule(finding).is_some());
     let Some((_, clause)) = broken.and_then(|broken| failed_clause(broken, &finding.harness)) else {
         return finding.what.clone();
     };

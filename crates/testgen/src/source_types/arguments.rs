@@ -69,6 +69,10 @@ impl SourceTypes<'_> {
     ) -> Option<Vec<String>> {
         let mut expressions = Vec::new();
         for (value, input) in values.iter().zip(inputs) {
+            if let Some(known) = self.known.iter().rfind(|known| known.stands_for(value, &input.name)) {
+                expressions.push(known.text.clone());
+                continue;
+            }
             let argument = TypedValue::new(value, input);
             if argument.is_struct_or_array() {
                 expressions.push(self.struct_or_array(owner, &argument, names)?);

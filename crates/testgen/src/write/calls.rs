@@ -16,7 +16,7 @@ use crate::{
 };
 use alloy_json_abi::InternalType;
 use alloy_primitives::{Address, U256, hex};
-use bellwether_evm::evm::{CHEATCODE_ADDRESS, DEFAULT_SENDER};
+use bellwether_evm::evm::{CHEATCODE_ADDRESS, DEFAULT_SENDER, Moment};
 use bellwether_finding::Loop;
 use bellwether_world::{
     harness::Action,
@@ -28,8 +28,8 @@ use bellwether_world::{
 const MAX_LOCALS: usize = 5;
 
 impl Writer<'_> {
-    /// The steps that prepare the last one. Each comes with its replay, and with whether a fix may make it revert.
-    pub(crate) fn steps(&mut self, steps: &[(&SetupStep, &ReplayedStep, bool)]) -> Vec<TestStep> {
+    /// The steps that prepare the last one. Each comes with its replay.
+    pub(crate) fn steps(&mut self, steps: &[(&SetupStep, &ReplayedStep)]) -> Vec<TestStep> {
         let mut written = Vec::new();
         let mut is_initialized = false;
         let runs = Vec::from_iter(steps.chunk_by(|one, next| transaction(one.0).and(transaction(next.0)).is_some()));
@@ -37,9 +37,9 @@ impl Writer<'_> {
             let calls = run
                 .iter()
                 .skip(usize::from(std::mem::take(&mut is_initialized)))
-                .filter_map(|(step, replayed, may_revert)| Some((transaction(step)?, *replayed, *may_revert)));
+                .filter_map(|(step, replayed)| Some((transaction(step)?, *replayed)));
             match run[0] {
-                (SetupStep::Deploy(deployment), replayed, _) => {
+                (SetupStep::Deploy(deployment), replayed) => {
                     let next = runs.get(at + 1).and_then(|run| Some((transaction(run[0].0)?, run[0].1)));
                     is_initialized =
                         next.is_some_and(|(call, replayed)| self.initialize_with(deployment, call, replayed));
@@ -52,10 +52,10 @@ impl Writer<'_> {
     }
 
     /// Repeated calls become a loop.
-    fn calls(&mut self, calls: &[(&Transaction, &ReplayedStep, bool)]) -> Vec<TestStep> {
-        let loops = Loop::split(calls, |(call, step, may_revert), (next, next_step, next_may_revert)| {
+    fn calls(&mut self, calls: &[(&Transaction, &ReplayedStep)]) -> Vec<TestStep> {
+        let loops = Loop::split(calls, |(call, step), (next, next_step)| {
             // A signature differs in each round, and a prank is stopped only once.
-            (call, step.succeeded, may_revert) == (next, next_step.succeeded, next_may_revert)
+            (call, step.succeeded) == (next, next_step.succeeded)
                 && step.signatures.is_empty()
                 && step.before.stop_cheatcode().is_none()
         });
@@ -68,8 +68,8 @@ impl Writer<'_> {
                     (later.timestamp.saturating_sub(earlier.timestamp), later.number.saturating_sub(earlier.number));
                 Rounds { count: of.rounds as u64, seconds, blocks }
             });
-            let round = Vec::from_iter(calls[last].iter().map(|(call, step, may_revert)| {
-                let role = if *may_revert || !step.succeeded { Role::MayRevert } else { Role::Prepares };
+            let round = Vec::from_iter(calls[last].iter().map(|(call, step)| {
+                let role = if step.succeeded { Role::Prepares } else { Role::Reverts };
                 self.call(call, step, role, rounds)
             }));
             match rounds {
@@ -127,10 +127,13 @@ impl Writer<'_> {
             step.prepare.extend(keys.map(|(name, key)| simple!("vm.setEnv({name:?}, \"{key}\")")));
         }
         step.prepare.extend(stop.filter(|_| !is_test).map(|it| simple!("vm.{it}()")));
-        step.prepare.extend(self.wait(now, self.harness.call(Action::Call(call), now).moment, rounds));
+        let waited = std::mem::take(&mut self.waited);
+        let reached = Moment { timestamp: now.timestamp + waited.seconds, number: now.number + waited.blocks, ..now };
+        step.prepare.extend(self.wait(reached, self.harness.call(Action::Call(call), now).moment, rounds));
         let changes_state = self.harness.calls.function(call.call).can_change_state();
         self.changes_state |= changes_state && !self.is_set_up;
         if self.cheat(call, replayed, &mut step) {
+            step.has_no_sender = step.prank.is_none();
             self.predict(&mut step);
             return step;
         }
@@ -139,9 +142,9 @@ impl Writer<'_> {
         let contracts = self.name_contracts(&replayed.before, |it| rounds.is_none() && mentions(harness, &own, it));
         let mut opening = Vec::from_iter(contracts.into_iter().flat_map(|(_, declaration)| declaration));
         let call = &self.signed(call, replayed, &mut opening);
-        let locals = self.types.borrow().locals;
+        let (locals, known) = (self.types.borrow().locals, self.types.borrow().known.len());
         self.attacker(call, role, &mut step);
-        if !is_test && (changes_state || replayed.reads_sender || replayed.reads_origin) {
+        if !is_test && !replayed.pranks && (changes_state || replayed.reads_sender || replayed.reads_origin) {
             step.prank = self.prank(call.sender, replayed);
         }
         let form = match is_test {
@@ -152,9 +155,16 @@ impl Writer<'_> {
         let names_created = !replayed.created.is_empty() && rounds.is_none() && !matches!(role, Role::Checked(_));
         match names_created {
             true => self.create(call, form, &replayed.created, &mut step),
-            false => form.write(role, &mut step),
+            false => match (form, role) {
+                (Form::Typed(code), Role::Prepares) if rounds.is_none() && !self.is_set_up => {
+                    let declaration = self.name_result(call, replayed).map(|variable| variable + " = ");
+                    step.act.push(simple!("{}{code}", declaration.unwrap_or_default()));
+                }
+                (form, role) => form.write(role, &mut step),
+            },
         }
-        let is_crowded = self.is_set_up || locals >= MAX_LOCALS && !names_created;
+        let declares = names_created || self.types.borrow().known.len() > known;
+        let is_crowded = self.is_set_up || locals >= MAX_LOCALS && !declares;
         match !arguments.is_empty() && is_crowded && call.is_plain() && !matches!(role, Role::Checked(_)) {
             true => step.act = vec![Statement::Block(String::new(), [arguments, step.act].concat())],
             false => step.prepare = [arguments, step.prepare].concat(),
@@ -196,11 +206,11 @@ impl Writer<'_> {
 
     fn form(&self, call: &Transaction, replayed: &ReplayedStep, role: Role<'_>) -> Form {
         let (callee, check) = (self.callee(call), if let Role::Checked(check) = role { Some(check) } else { None });
-        let limit = call.gas_limit.map(|gas| grouped(&gas.to_string()));
+        let limit = call.gas_limit.or(replayed.exceeded_gas).map(|gas| grouped(&gas.to_string()));
         let gas = limit.as_deref().or(check.and_then(|check| check.gas));
         let (address, options) = (self.address(callee), options(call.value, gas));
         let result = match check.map(|it| &it.ending) {
-            Some(ExpectedEnd::Succeeds(ty) | ExpectedEnd::IfSucceeds(ty)) => ty.as_deref(),
+            Some(ExpectedEnd::Succeeds(ty)) => ty.as_deref(),
             _ => None,
         };
         let created = if check.is_none() { &replayed.created[..] } else { &[] };
@@ -218,6 +228,9 @@ impl Writer<'_> {
             && callee != CHEATCODE_ADDRESS
             && !needs_return_data
             && check.is_none_or(|check| !matches!(check.ending, ExpectedEnd::Captured { .. }));
+        if let Some(text) = self.last_call_text.clone().filter(|_| may_be_typed && check.is_some() && gas.is_none()) {
+            return Form::Typed(text);
+        }
         match may_be_typed.then(|| self.typed(call, &address, result, is_unpacked)).flatten() {
             Some((function, arguments)) => Form::Typed(format!("{function}{options}({})", arguments.join(", "))),
             None => Form::LowLevel(format!("{address}.call{options}({})", self.data(call))),
@@ -266,9 +279,7 @@ impl Writer<'_> {
         let function = self.harness.calls.function(call.call);
         let must_succeed = match role {
             Role::Prepares | Role::Checked(Check { ending: ExpectedEnd::Succeeds(None), .. }) => true,
-            // Once the assertion is fixed, a fuzz test may go on to reject its arguments.
-            Role::Checked(Check { ending: ExpectedEnd::NoPanic(_), .. }) => function.inputs.is_empty() || is_pranked,
-            Role::MayRevert | Role::Checked(_) => false,
+            Role::Reverts | Role::Checked(_) => false,
         };
         let parent = inheriting::parent_id(self.harness);
         let arguments = || self.with_types(|types, names| types.inherited(parent?, call, names));

@@ -1,4 +1,4 @@
-//! Names the contracts that a call creates and returns. Their addresses may change with the code, so a test must not hold them.
+//! Names the contracts and the ids that a call makes and returns. They may change with the code, so a test must not hold them.
 
 use super::{
     Writer,
@@ -6,12 +6,13 @@ use super::{
 };
 use crate::{
     model::{TestStep, simple},
-    replay::CreatedContract,
+    nearest::Known,
+    replay::{CreatedContract, ReplayedStep},
     source_types::source_type,
     spelling::short_name,
 };
 use bellwether_source::spec::Class;
-use bellwether_world::input::{InstanceId, Transaction};
+use bellwether_world::input::{InstanceId, Transaction, Value, encode::decode};
 
 impl Writer<'_> {
     /// Whether a function has several results of one word each, and declares these contracts as `address`.
@@ -24,6 +25,29 @@ impl Writer<'_> {
             && outputs.len() > 1
             && outputs.iter().all(|output| Class::of(&output.ty).is_some())
             && created.iter().all(is_address)
+    }
+
+    /// The declaration of a variable for a call's only result, if that is an id which a later call takes.
+    pub(super) fn name_result(&mut self, call: &Transaction, replayed: &ReplayedStep) -> Option<String> {
+        let output = self.output(call).filter(|output| source_type(output) == output.ty)?.clone();
+        let [value] = &decode(&self.harness.calls.function(call.call).outputs, &replayed.output)[..] else {
+            return None;
+        };
+        let (word, _) = value.as_word().zip(matches!(value, Value::Uint(..) | Value::FixedBytes(..)).then_some(()))?;
+        let (_, parameter) = replayed
+            .later_keys
+            .iter()
+            .find(|(key, _)| key == value && call.arguments.iter().all(|own| own.as_word() != Some(word)))?;
+        let text = self.local([&*output.name, parameter, "id"].into_iter().find(|name| !name.is_empty())?);
+        let known = Known {
+            value: value.clone(),
+            text: text.clone(),
+            parameter: parameter.clone(),
+            contract: None,
+            needs: Vec::new(),
+        };
+        self.types.borrow_mut().known.push(known);
+        Some(format!("{} {text}", output.ty))
     }
 
     /// Makes a call that returns new contracts, and names them.

@@ -1,9 +1,6 @@
 //! Writes a call so that it ends as the test requires.
 
-use crate::{
-    model::{Check, Claim, ExpectedEnd, Statement, TestStep, Try, simple},
-    print::is_not_panic,
-};
+use crate::model::{Check, Claim, ExpectedEnd, Statement, TestStep, simple};
 
 /// The syntax of a call.
 pub(super) enum Form {
@@ -20,8 +17,8 @@ pub(super) enum Form {
 pub(crate) enum Role<'a> {
     /// It has to succeed.
     Prepares,
-    /// It may revert: it does so in the finding, or a fix may reject it.
-    MayRevert,
+    /// It reverts in the finding.
+    Reverts,
     /// It shows the bug.
     Checked(&'a Check),
 }
@@ -31,21 +28,20 @@ impl Form {
     pub(super) fn write(self, role: Role<'_>, step: &mut TestStep) {
         match (self, role) {
             (form, Role::Checked(check)) => form.write_checked(check, step),
-            (Self::Typed(call), Role::MayRevert) => step.act.push(attempt(call, Try::default())),
+            (Self::Typed(call), Role::Reverts) => step.act.extend(typed(call, &ExpectedEnd::Reverts(None))),
             (Self::Typed(call) | Self::Internal(call), _) => step.act.push(Statement::Simple(call)),
-            (Self::LowLevel(call), Role::MayRevert) => step.act.push(simple!("(ok,) = {call}")),
+            (Self::LowLevel(call), Role::Reverts) => step.act.push(simple!("(ok,) = {call}")),
             (Self::LowLevel(call), Role::Prepares) => step.act.extend([simple!("(ok,) = {call}"), prepared()]),
         }
     }
 
     fn write_checked(self, check: &Check, step: &mut TestStep) {
         step.prepare.extend(check.before.iter().cloned());
-        step.then.clone_from(&check.after);
+        step.then.extend((!check.after.is_empty()).then_some(Statement::Blank));
+        step.then.extend(check.after.iter().cloned());
         let (first, again) = match self {
             Self::Internal(call) => (vec![Statement::Simple(call)], None),
-            Self::Typed(call) => {
-                (typed(call.clone(), &check.ending, &mut step.then), Some(attempt(call, Try::default())))
-            }
+            Self::Typed(call) => (typed(call.clone(), &check.ending), Some(Statement::Simple(call))),
             Self::LowLevel(call) => {
                 let results = match check.ending {
                     ExpectedEnd::Captured { success: true, output: true } => "(success, output)",
@@ -68,28 +64,13 @@ pub(super) fn prepared() -> Statement {
     simple!("require(ok, \"a preparing call reverted\")")
 }
 
-fn attempt(call: String, rest: Try) -> Statement {
-    Statement::Try(Box::new(Try { call, ..rest }))
-}
-
-/// A typed call. It takes the assertions that apply only after a success.
-fn typed(call: String, ending: &ExpectedEnd, assertions: &mut Vec<Statement>) -> Vec<Statement> {
-    let fix = Try { may_be_fix: true, ..Try::default() };
+fn typed(call: String, ending: &ExpectedEnd) -> Vec<Statement> {
     match ending {
-        ExpectedEnd::Succeeds(None) => vec![Statement::Simple(call)],
         ExpectedEnd::Succeeds(Some(ty)) => vec![simple!("{ty} result = {call}")],
-        ExpectedEnd::Reverts(None) => {
-            let comment = Statement::comment("Any error will do: the fix is not written yet.");
-            vec![comment, simple!("vm.expectRevert()"), Statement::Simple(call)]
-        }
-        ExpectedEnd::Reverts(Some(error)) => {
-            vec![simple!("vm.expectRevert({})", error.argument), Statement::Simple(call)]
-        }
-        ExpectedEnd::NoPanic(code) => vec![attempt(call, Try { rejected_panic: Some(*code), ..fix })],
-        ExpectedEnd::Any | ExpectedEnd::Captured { .. } => vec![attempt(call, fix)],
-        ExpectedEnd::IfSucceeds(ty) => {
-            let returns = ty.as_ref().map(|ty| format!("{ty} result"));
-            vec![attempt(call, Try { returns, body: std::mem::take(assertions), ..fix })]
+        ExpectedEnd::Succeeds(None) | ExpectedEnd::Captured { .. } => vec![Statement::Simple(call)],
+        ExpectedEnd::Reverts(error) => {
+            let argument = error.as_ref().map_or("", |error| &error.argument);
+            vec![simple!("vm.expectRevert({argument})"), Statement::Simple(call)]
         }
     }
 }
@@ -98,8 +79,7 @@ fn low_level(call: &str, ending: &ExpectedEnd) -> Vec<Statement> {
     let (success, both) =
         (simple!("(bool success,) = {call}"), simple!("(bool success, bytes memory output) = {call}"));
     let decoded = |ty: &str| simple!("{ty} result = abi.decode(output, ({}))", ty.trim_end_matches(" memory"));
-    let fails = Statement::Assert(Claim::False("success".into()));
-    let (succeeds, leaves) = (Statement::Assert(Claim::True("success".into())), simple!("if (!success) return"));
+    let [fails, succeeds] = [Claim::False, Claim::True].map(|claim| Statement::Assert(claim("success".into())));
     match ending {
         ExpectedEnd::Succeeds(None) => vec![success, succeeds],
         ExpectedEnd::Succeeds(Some(ty)) => vec![both, succeeds, decoded(ty)],
@@ -107,12 +87,6 @@ fn low_level(call: &str, ending: &ExpectedEnd) -> Vec<Statement> {
         ExpectedEnd::Reverts(Some(error)) => {
             vec![both, fails, Statement::Assert(Claim::SameBytes("output".into(), error.data.clone()))]
         }
-        ExpectedEnd::NoPanic(code) => {
-            vec![both, simple!("if (success) return"), Statement::Assert(is_not_panic("output", *code))]
-        }
-        ExpectedEnd::Any => vec![simple!("(ok,) = {call}")],
-        ExpectedEnd::IfSucceeds(None) => vec![success, leaves],
-        ExpectedEnd::IfSucceeds(Some(ty)) => vec![both, leaves, decoded(ty)],
         ExpectedEnd::Captured { output: false, .. } => vec![success],
         ExpectedEnd::Captured { success: false, .. } => vec![simple!("(, bytes memory output) = {call}")],
         ExpectedEnd::Captured { .. } => vec![both],

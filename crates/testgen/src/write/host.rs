@@ -18,6 +18,12 @@ impl Writer<'_> {
         }
     }
 
+    /// Has no names but those of the test contract's variables.
+    pub(crate) fn only_inherit(&mut self, state: &Snapshot) {
+        self.named.clear();
+        self.inherit(state);
+    }
+
     /// Names the contracts that exist after the inherited `setUp()`.
     pub(crate) fn enter(&mut self, state: &Snapshot) {
         self.inherit(state);

@@ -11,15 +11,24 @@ const MAX_REPEATED: usize = 8;
 
 /// The statements of steps. If `may_stay_open`, the last prank is not stopped.
 pub(crate) fn statements(steps: &[TestStep], may_stay_open: bool) -> Vec<Statement> {
+    // A step without a sender may stand inside of a prank.
+    let mut steps = steps.to_vec();
+    for at in 1..steps.len() {
+        let next = steps[at..].iter().find(|step| !step.has_no_sender);
+        if steps[at].has_no_sender && next.is_some_and(|next| next.prank == steps[at - 1].prank) {
+            steps[at].prank = steps[at - 1].prank.clone();
+        }
+    }
     let (mut all, mut runs) = (Vec::new(), steps.chunk_by(|one, next| one.prank == next.prank).peekable());
     while let Some(run) = runs.next() {
         let stays_open = may_stay_open && runs.peek().is_none();
-        let is_long = run.len() > if stays_open { 1 } else { 2 } || run.iter().any(|it| it.has_several_calls);
-        for (at, TestStep { prepare, prank, act, then, .. }) in run.iter().enumerate() {
+        let is_long =
+            run.iter().filter(|it| !it.has_no_sender).count() > 2 || run.iter().any(|it| it.has_several_calls);
+        for (at, TestStep { prepare, prank, act, then, has_no_sender, .. }) in run.iter().enumerate() {
             all.extend(prepare.iter().cloned());
             match prank {
-                Some(sender) if !is_long => all.push(simple!("vm.prank({sender})")),
-                Some(sender) if at == 0 => all.push(simple!("vm.startPrank({sender})")),
+                Some(sender) if !is_long && !has_no_sender => all.push(simple!("vm.prank({sender})")),
+                Some(sender) if is_long && at == 0 => all.push(simple!("vm.startPrank({sender})")),
                 _ => {}
             }
             all.extend(act.iter().cloned());

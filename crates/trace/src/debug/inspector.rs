@@ -3,15 +3,15 @@
 use crate::{
     data::{Data, DataLocation, Machine, decode_word},
     model::{Callee, SourceTrace, Write},
-    paused::{Paused, PausedCall, PausedFunction},
+    paused::{Paused, PausedCall, PausedFunction, TransientSlots},
     value::Value,
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::{
-    code::{Layout, Program, Stage, StorageField, StorageType},
+    code::{Layout, Program, Stage, StorageField, StorageType, placed_layout},
     evm::{CallNode, Snapshot},
 };
-use bellwether_source::compile::{Build, SourceId};
+use bellwether_source::compile::{Build, SourceId, SourceRange};
 use bellwether_syntax::Tree;
 use bellwether_world::{harness::Harness, input::print::Names};
 use revm::bytecode::opcode;
@@ -30,6 +30,8 @@ pub struct Inspector<'a> {
     pub(super) function: Option<&'a PausedFunction>,
     /// The state in which storage is read.
     pub(super) state: &'a Snapshot,
+    /// The transient storage; `None` where it is not known.
+    pub(super) transient: Option<&'a TransientSlots>,
     pub(super) names: Names<'a>,
 }
 
@@ -54,7 +56,17 @@ impl<'a> Inspector<'a> {
     ) -> Option<Self> {
         let (call, function) = paused.functions().nth(frame)?;
         let (_, message) = call.frame.message()?;
-        Some(Self { harness, trace, paused, call, message, function, state: &paused.state, names })
+        Some(Self {
+            harness,
+            trace,
+            paused,
+            call,
+            message,
+            function,
+            state: &paused.state,
+            transient: Some(&paused.transient),
+            names,
+        })
     }
 
     /// The parameters and the local variables that are in scope.
@@ -85,19 +97,41 @@ impl<'a> Inspector<'a> {
         locals
     }
 
-    /// The state variables, the members of namespaces, and the immutables of the running contract.
+    /// The state variables, the members of namespaces and of structs at fixed slots, and the immutables of the running contract.
     pub fn state_variables(&self) -> Vec<Variable> {
+        self.declared_state().into_iter().map(|(_, variable)| variable).collect()
+    }
+
+    /// Each of those with its declaration.
+    pub(super) fn declared_state(&self) -> Vec<(Option<SourceRange>, Variable)> {
         let Some(program) = &self.call.program else { return Vec::new() };
-        let layout = Layout::of(self.build(), program.contract).unwrap_or_default();
-        let source = self.build().contract(program.contract).source;
+        let build = self.build();
+        let layout = build
+            .derived(("placed layout", program.contract, program.stage), || Arc::new(placed_layout(build, program)));
+        let source = build.contract(program.contract).source;
         let fields = layout.fields.iter().chain(layout.namespaces.values().flatten()).filter(|field| !field.is_gap());
-        let mut variables = Vec::from_iter(fields.map(|field| self.stored(field, source)));
+        let mut variables = Vec::from_iter(fields.map(|field| (field.declaration, self.stored(field, source))));
+        for field in Layout::of_transient(build, program.contract).unwrap_or_default().fields {
+            variables.push((field.declaration, self.transient_variable(self.stored(&field, source))));
+        }
         let is_immutable = |node: &Tree<'_>| node.as_variable().is_some_and(|variable| variable.is_immutable());
         for node in self.declarations().into_iter().filter(is_immutable) {
             let value = self.immutable(program, node).unwrap_or(Value::Unknown);
-            variables.push(Variable { name: node.name().to_owned(), ty: node.ty().to_owned(), value, data: None });
+            variables.push((
+                node.range(),
+                Variable { name: node.name().to_owned(), ty: node.ty().to_owned(), value, data: None },
+            ));
         }
         variables
+    }
+
+    /// Reads a variable at the same place of transient storage.
+    fn transient_variable(&self, stored: Variable) -> Variable {
+        let storage = |slot| Some(self.transient?.get(&(self.account(), slot)).copied().unwrap_or_default());
+        let value = stored
+            .data
+            .map_or(Value::Unknown, |data| data.read(&Machine { memory: &[], calldata: &[], storage: &storage }));
+        Variable { value, data: None, ..stored }
     }
 
     /// The sender, the value, the account and the block.

@@ -1,6 +1,6 @@
 //! Calls a `view` function for a watch, on a copy of the paused state.
 
-use super::{inspector::Inspector, operand::as_word};
+use super::inspector::Inspector;
 use crate::value::Value;
 use alloy_dyn_abi::{DynSolValue, FunctionExt};
 use alloy_json_abi::{Function, StateMutability};
@@ -11,26 +11,28 @@ use bellwether_evm::{
 };
 
 impl<'a> Inspector<'a> {
-    /// A `view` or `pure` function of an account. A proxy has those of any contract of the build.
+    /// A `view` or `pure` function of an account. A proxy has those of any contract of the build. `None` for overloads with
+    /// the same number of parameters.
     pub(super) fn view_function(&self, account: Address, name: &str, arguments: usize) -> Option<&'a Function> {
         let (build, programs) = (&self.harness.build, &self.harness.programs);
         let recognised = programs.recognise(&self.state.code(account), Stage::Runtime).into_iter();
         let recognised = recognised.map(|program| build.contract(programs.get(program).contract));
         let running = self.call.program.iter().filter(|_| account == self.account());
         let running = running.map(|program| self.build().contract(program.contract));
-        let mut functions =
-            running.chain(recognised).chain(&build.contracts).filter_map(|it| it.abi.function(name)).flatten();
-        functions.find(|function| {
-            function.inputs.len() == arguments
-                && matches!(function.state_mutability, StateMutability::View | StateMutability::Pure)
-        })
+        let contracts = running.chain(recognised).chain(&build.contracts);
+        let mut overloads = contracts.filter_map(|it| it.abi.function(name)).map(|overloads| {
+            let is_view = |it: &Function| matches!(it.state_mutability, StateMutability::View | StateMutability::Pure);
+            Vec::from_iter(overloads.iter().filter(|it| it.inputs.len() == arguments && is_view(it)))
+        });
+        let [only] = overloads.find(|fitting| !fitting.is_empty())?[..] else { return None };
+        Some(only)
     }
 
-    /// The result; `None` if the call reverts, or if an argument is not of a value type.
-    pub(super) fn call_view(&self, account: Address, function: &Function, arguments: &[Value]) -> Option<Value> {
+    /// The result; `None` if the call reverts.
+    pub(super) fn call_view(&self, account: Address, function: &Function, arguments: &[U256]) -> Option<Value> {
         let mut calldata = function.selector().to_vec();
         for argument in arguments {
-            calldata.extend(as_word(argument)?.to_be_bytes::<32>());
+            calldata.extend(argument.to_be_bytes::<32>());
         }
         let call = Call {
             sender: self.message.caller,
@@ -38,6 +40,7 @@ impl<'a> Inspector<'a> {
             value: U256::ZERO,
             moment: self.state.moment(),
             gas_limit: None,
+            is_batched: false,
             scripted: None,
         };
         let outcome = self.harness.executor().execute(self.state, &call);

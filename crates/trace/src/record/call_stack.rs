@@ -53,6 +53,7 @@ struct Activation {
     is_called: bool,
     statement: Option<Rc<Statement>>,
     is_statement_over: bool,
+    has_exited: bool,
     evaluation: Option<Evaluation>,
     /// Its modifiers that wait at their `_`.
     waiting: Vec<Activation>,
@@ -117,8 +118,24 @@ impl CallStack {
                     self.place_read_variable(location, state);
                 }
             }
-            None if self.is_running(&location.definition) => self.end_statement(state, steps),
+            None if self.is_running(&location.definition) => {
+                self.end_statement(state, steps);
+                self.exit(location, steps);
+            }
             _ => {}
+        }
+    }
+
+    /// Adds a step at the first instruction that a function runs after its statements. The optimizer moves such instructions.
+    fn exit(&mut self, location: &Location, steps: &mut Steps) {
+        let definition = &location.definition;
+        let is_end = self.pipeline == Pipeline::Plain
+            && definition.kind != DefinitionKind::Modifier
+            && location.range.1.end == definition.range.1.end;
+        if let Some(top) = self.functions.last_mut().filter(|top| is_end && top.statement.is_some() && !top.has_exited)
+        {
+            top.has_exited = true;
+            steps.push(StepKind::Exit, top.frame.clone(), top.range());
         }
     }
 
@@ -268,6 +285,7 @@ impl CallStack {
             is_called: false,
             statement: None,
             is_statement_over: false,
+            has_exited: false,
             evaluation: None,
             waiting: Vec::new(),
         });
@@ -303,6 +321,7 @@ impl CallStack {
         }
         top.statement = Some(statement.clone());
         top.is_statement_over = false;
+        top.has_exited = false;
         steps.push(StepKind::Statement, top.frame.clone(), Some(statement.range));
     }
 
@@ -407,7 +426,9 @@ impl CallStack {
 
 impl Activation {
     fn range(&self) -> Option<SourceRange> {
-        self.statement.as_ref().map(|statement| statement.range)
+        let (source, whole) = self.definition.range;
+        let brace = (source, Span::new(whole.end.saturating_sub(1), whole.end));
+        self.statement.as_ref().map(|statement| if self.has_exited { brace } else { statement.range })
     }
 
     /// Records that some variables lie one after the other in the stack.

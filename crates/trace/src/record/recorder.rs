@@ -61,6 +61,8 @@ struct OpenCall {
     awaited: Option<Awaited>,
     /// The state at its start, if a pause is inside it.
     before: Option<Snapshot>,
+    /// The machine at its last call, if a pause is inside that.
+    at_call: Option<PausedCall>,
 }
 
 enum Awaited {
@@ -68,13 +70,16 @@ enum Awaited {
     CodeSize(Address, Origins),
 }
 
+/// The steps at which the machine is copied.
 struct Pause {
-    step: usize,
-    /// The first steps of the calls of accounts that are open there.
+    /// Their numbers, in order.
+    steps: Vec<usize>,
+    /// How many of them have been passed.
+    passed: usize,
+    /// The first steps of the calls of accounts that are open at any of them.
     messages: BTreeSet<usize>,
-    /// Those of them that have called the next.
-    callers: Vec<PausedCall>,
-    reached: Option<Paused>,
+    /// Takes a copy, and returns whether it wants more.
+    receive: Box<dyn FnMut(Paused) -> bool>,
 }
 
 impl Recorder {
@@ -138,16 +143,17 @@ impl Recorder {
         }
     }
 
-    pub(crate) fn pause_at(&mut self, step: usize, messages: BTreeSet<usize>) {
-        self.pause = Some(Pause { step, messages, callers: Vec::new(), reached: None });
-    }
-
-    pub(crate) fn take_paused(&mut self) -> Option<Paused> {
-        self.pause.take()?.reached
+    pub(crate) fn pause_at(
+        &mut self,
+        steps: Vec<usize>,
+        messages: BTreeSet<usize>,
+        receive: Box<dyn FnMut(Paused) -> bool>,
+    ) {
+        self.pause = Some(Pause { steps, passed: 0, messages, receive });
     }
 
     fn is_active(&self) -> bool {
-        self.is_recording && self.pause.as_ref().is_none_or(|pause| pause.reached.is_none())
+        self.is_recording && self.pause.as_ref().is_none_or(|pause| pause.passed < pause.steps.len())
     }
 
     fn record_hash(&mut self, state: &MachineState<'_>) {
@@ -220,14 +226,16 @@ impl Recorder {
                 | opcode::CREATE
                 | opcode::CREATE2
         );
-        if self.steps.count() > pause.step {
-            let mut calls = std::mem::take(&mut pause.callers);
-            calls.push(call.paused(state));
-            pause.reached = Some(Paused { transaction: 0, step: pause.step, state: state.snapshot(), calls });
-        } else if is_call && pause.messages.contains(&self.steps.count()) {
+        if is_call && pause.messages.contains(&self.steps.count()) {
             // An annotation's hook looks like a call too, so the last copy counts.
-            pause.callers.retain(|caller| !Arc::ptr_eq(&caller.frame, &call.frame));
-            pause.callers.push(call.paused(state));
+            call.at_call = Some(call.paused(state));
+        }
+        while let Some(&step) = pause.steps.get(pause.passed).filter(|step| self.steps.count() > **step) {
+            let Some((innermost, outer)) = self.calls.split_last() else { return };
+            let calls = outer.iter().filter_map(|call| call.at_call.clone()).chain([innermost.paused(state)]).collect();
+            let paused =
+                Paused { transaction: 0, step, state: state.snapshot(), transient: state.transient().collect(), calls };
+            pause.passed = if (pause.receive)(paused) { pause.passed + 1 } else { pause.steps.len() };
         }
     }
 }
@@ -239,8 +247,7 @@ impl Tracer for Recorder {
         self.writers.discard();
         self.annotation_reads = AnnotationReads::default();
         if let Some(pause) = &mut self.pause {
-            pause.callers.clear();
-            pause.reached = None;
+            pause.passed = 0;
         }
     }
 
@@ -277,6 +284,7 @@ impl Tracer for Recorder {
             has_run: false,
             awaited: None,
             before: None,
+            at_call: None,
         });
     }
 

@@ -29,7 +29,8 @@ impl Harness {
             .or_else(|| self.created_kind(&code_at(implementation_of(&code)?)?))
     }
 
-    fn contracts_with(&self, code: &Bytes) -> Vec<ContractId> {
+    /// The contracts that have this code, or whose clone it is.
+    pub fn contracts_with(&self, code: &Bytes) -> Vec<ContractId> {
         match implementation_of(code) {
             Some(implementation) => Vec::from_iter(self.calls.at(implementation).and_then(|id| self.contract_of(id))),
             None => {

@@ -17,6 +17,8 @@ mod set_up_world;
 mod source;
 mod start;
 mod step;
+pub mod test_calls;
+pub mod token_quirks;
 
 pub use checkpoints::Checkpoints;
 pub use members::Member;
@@ -26,11 +28,11 @@ pub use source::WorldSource;
 pub use step::ExecutedStep;
 
 pub use crate::world::Action;
-use crate::world::assertions::own_assertions;
 use crate::{
     input::{BlockReads, CallId, CallTable, FunctionKind, InstanceId, Interface, Sequence, Setup, takes_signature},
     world::{
         Account, Blueprint, Plan, Plans, World, WorldError,
+        assertions::own_assertions,
         configured_values::{fixed_arguments, with_configured_calls},
         crytic::config_of,
         foundry::{is_suite, only_sets_up},
@@ -288,7 +290,10 @@ impl Harness {
                 Some(self.compiled().name.to_lowercase())
             }
             Account::Instance(id) => Some(self.calls.instance(id).name.clone()),
-            Account::Literal(address) => self.world.name(address).map(str::to_owned),
+            Account::Literal(address) => match bellwether_evm::evm::crowd::number(address) {
+                Some(number) => Some(format!("user{number}")),
+                None => self.world.name(address).map(str::to_owned),
+            },
         }
     }
 
@@ -436,10 +441,15 @@ impl Harness {
                 .is_none_or(|artifacts| artifacts.agree_with(self.contract, &other.build, other.contract))
     }
 
-    /// Whether a call force-sends ether or limits its gas. Only the user's own checks are judged after one: other oracles would
-    /// mistake it for an exploit.
+    /// Whether a call force-sends ether, limits its gas or impersonates a contract. Only the user's own checks are judged after
+    /// one: other oracles would mistake it for an exploit.
     pub fn is_forced(&self, call: &crate::input::Transaction) -> bool {
-        self.forces_ether(call) || call.gas_limit.is_some()
+        self.forces_ether(call) || call.gas_limit.is_some() || self.is_sent_by_contract(call)
+    }
+
+    /// Whether the sender of a call is a real contract of the world, as in a test's prank.
+    pub fn is_sent_by_contract(&self, call: &crate::input::Transaction) -> bool {
+        self.is_called(call.sender) && !self.calls.is_stand_in(call.sender)
     }
 
     /// Whether a transaction or its callback forces ether into an account.
@@ -503,7 +513,7 @@ fn code_of(build: &Build, programs: &Programs, contracts: &[ContractId]) -> BTre
 
 /// Whether a contract takes signatures, or has code from a file that uses `ecrecover`.
 fn checks_signatures(build: &Build, contract: ContractId, calls: &CallTable) -> bool {
-    let mut sources: Vec<_> = build.contract(contract).runtime.map.iter().filter_map(|it| it.source).collect();
+    let mut sources: Vec<_> = build.contract(contract).runtime.map.elements().filter_map(|it| it.source).collect();
     sources.dedup();
     calls.main().interface.functions.iter().any(|function| takes_signature(&function.inputs))
         || BTreeSet::from_iter(sources)

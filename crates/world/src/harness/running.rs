@@ -2,10 +2,10 @@
 
 use super::{Checkpoints, ExecutedStep, Harness};
 use crate::{
-    input::{Origin, Sequence, Setup},
+    input::{Origin, Sequence, Setup, takes_svm_word},
     world::{ACTORS, Action, STRANGERS_CONTRACT, Scope},
 };
-use bellwether_evm::evm::{Call, Executor, Moment, Outcome, SVM_ADDRESS, Snapshot, Status};
+use bellwether_evm::evm::{Call, Executor, Moment, Outcome, Snapshot, Status};
 use std::ops::ControlFlow;
 
 impl Harness {
@@ -86,7 +86,7 @@ impl Harness {
         let mut is_called = false;
         if sequence.transactions.iter().any(|call| call.has_svm_words()) {
             self.run(&mut self.executor(), sequence, |step| {
-                is_called |= step.executor.observation().calls.nodes().iter().any(|node| node.target == SVM_ADDRESS);
+                is_called |= step.executor.observation().calls.nodes().iter().any(takes_svm_word);
             });
         }
         is_called

@@ -14,6 +14,9 @@ pub struct EnvStep {
     pub blocks: u64,
     /// The fields of the new block. Unset ones keep their values.
     pub block: BlockWords,
+    /// Whether the call shares a transaction with the one before it, as in a wallet's batch, and so sees its transient storage.
+    /// That needs the same sender and block.
+    pub is_batched: bool,
 }
 
 /// The block fields that are random or chosen by the block builder. `None` keeps the previous value.
@@ -45,6 +48,8 @@ pub struct BlockReads {
 impl EnvStep {
     /// Seconds between blocks.
     pub const BLOCK_TIME: u64 = 12;
+    /// Seconds in a day.
+    pub const DAY: u64 = 86_400;
 
     /// A step of this many seconds, with the blocks that usually pass in them: at least one, since time passes only between
     /// blocks.
@@ -57,19 +62,27 @@ impl EnvStep {
     /// Sets the seconds. Zero clears the step; otherwise at least one block passes.
     #[must_use]
     pub fn with_seconds(self, seconds: u64) -> Self {
-        if seconds == 0 { Self::default() } else { Self { seconds, blocks: self.blocks.max(1), ..self } }
+        if seconds == 0 {
+            Self::default()
+        } else {
+            Self { seconds, blocks: self.blocks.max(1), is_batched: false, ..self }
+        }
     }
 
     /// Sets the blocks. Zero clears the step; otherwise at least one second passes.
     #[must_use]
     pub fn with_blocks(self, blocks: u64) -> Self {
-        if blocks == 0 { Self::default() } else { Self { seconds: self.seconds.max(1), blocks, ..self } }
+        if blocks == 0 {
+            Self::default()
+        } else {
+            Self { seconds: self.seconds.max(1), blocks, is_batched: false, ..self }
+        }
     }
 
     /// Sets the block fields. At least one block and one second pass.
     #[must_use]
     pub fn with_block(self, block: BlockWords) -> Self {
-        Self { seconds: self.seconds.max(1), blocks: self.blocks.max(1), block }
+        Self { seconds: self.seconds.max(1), blocks: self.blocks.max(1), block, is_batched: false }
     }
 
     /// Whether this step is possible on a real chain.
@@ -84,7 +97,7 @@ mod tests {
     use super::*;
 
     fn step(seconds: u64, blocks: u64) -> EnvStep {
-        EnvStep { seconds, blocks, block: BlockWords::default() }
+        EnvStep { seconds, blocks, ..EnvStep::default() }
     }
 
     #[test]

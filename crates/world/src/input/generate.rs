@@ -1,27 +1,33 @@
 //! A [`Generator`] draws whole calls for one world (arguments, sender, ether, time) and changes one parameter of a call. It
 //! knows which senders exist and what they can pay. It does not know sequences, energy or coverage.
 
-use super::words::{Position, ValuePart};
-use super::{payloads, raw_string, signed};
+use super::{
+    calls::{CallId, CallTable, Delays, InstanceId},
+    dictionary::Dictionary,
+    env::EnvStep,
+    interface::Function,
+    mutate::mutate,
+    number, payloads, raw_string,
+    setup::Deployment,
+    signed,
+    transaction::{CallbackAction, Field, Transaction},
+    types::Type,
+    value::{self, Fitting, Value, ValueSource, arguments},
+    words::{Position, ValuePart},
+};
+use alloy_primitives::{Address, U256, map::HashMap};
+use bellwether_evm::evm::Snapshot;
+use rand::{
+    Rng, RngExt,
+    seq::{IndexedMutRandom, IndexedRandom},
+};
 use std::sync::Arc;
-
-use alloy_primitives::{Address, U256};
-use rand::seq::{IndexedMutRandom, IndexedRandom};
-use rand::{Rng, RngExt};
-
-use super::calls::{CallId, CallTable, Delays, InstanceId};
-use super::dictionary::Dictionary;
-use super::env::EnvStep;
-use super::interface::Function;
-use super::mutate::mutate;
-use super::number;
-use super::setup::Deployment;
-use super::transaction::{CallbackAction, Field, Transaction};
-use super::types::Type;
-use super::value::{self, Fitting, Value, ValueSource, arguments};
 
 /// The maximum number of calls in one callback. Heuristic.
 const MAX_CALLBACK_CALLS: usize = 4;
+
+/// Accounts of tests are not added once there are this many senders. Heuristic.
+const MAX_SENDERS: usize = 16;
 
 /// One ether in wei.
 const ETHER: u128 = 1_000_000_000_000_000_000;
@@ -52,6 +58,8 @@ pub struct Generator {
     pub dictionary: Dictionary,
     /// The most ether that one call sends, in wei: 10,000 ether unless changed.
     pub max_value: U256,
+    /// The most values that one call of each function has asked cheatcodes for.
+    pub(super) svm_draws: HashMap<CallId, usize>,
 }
 
 /// The delay before a call of an invariant test: zero half of the time.
@@ -74,7 +82,15 @@ impl Generator {
         };
         let mut fitting = calls.fitting().clone();
         fitting.values_mut().for_each(|addresses| addresses.retain(|address| !absent(address)));
-        Self { calls, senders, accounts, fitting, dictionary: Dictionary::default(), max_value }
+        Self {
+            calls,
+            senders,
+            accounts,
+            fitting,
+            dictionary: Dictionary::default(),
+            max_value,
+            svm_draws: HashMap::default(),
+        }
     }
 
     /// Records that a run created a copy of this instance, so that arguments can use its address.
@@ -88,6 +104,15 @@ impl Generator {
             if fitting.contains(&like) {
                 self.fitting.entry(name.clone()).or_default().push(address);
             }
+        }
+    }
+
+    /// Lets an account that a test sends from send any call. A contract repeats only the calls that the test made for it.
+    pub fn know_sender(&mut self, account: Address, state: &Snapshot) {
+        let is_eoa = !account.is_zero() && !state.has_code(account);
+        if is_eoa && self.senders.len() < MAX_SENDERS && !self.senders.contains(&account) {
+            self.senders.push(account);
+            self.accounts.push(account);
         }
     }
 

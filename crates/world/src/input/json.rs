@@ -2,23 +2,24 @@
 //! and falls back to `calldata`, which is written for readers and for tools without an ABI encoder. Secrets
 //! from the environment are [sealed](secrets::seal).
 
+use super::{
+    calls::{CallId, CallTable, Instance, InstanceId, Origin},
+    encode::{decode, encode},
+    env::{BlockWords, EnvStep},
+    error::InputError,
+    interface::{Function, FunctionKind},
+    sequence::Sequence,
+    setup::{Deployment, Setup, SetupStep},
+    text,
+    transaction::{Callback, CallbackAction, Transaction},
+    types::Parameter,
+    value::Value,
+};
 use alloy_primitives::{Address, U256, hex};
 use bellwether_evm::evm::derive_key;
 use bellwether_source::secrets;
 use serde_json::{Map, Value as Json, json};
 use std::borrow::Cow;
-
-use super::calls::{CallId, CallTable, Instance, InstanceId, Origin};
-use super::encode::{decode, encode};
-use super::env::{BlockWords, EnvStep};
-use super::error::InputError;
-use super::interface::{Function, FunctionKind};
-use super::sequence::Sequence;
-use super::setup::{Deployment, Setup, SetupStep};
-use super::text;
-use super::transaction::{Callback, CallbackAction, Transaction};
-use super::types::Parameter;
-use super::value::Value;
 
 impl Transaction {
     /// The JSON form.
@@ -54,7 +55,7 @@ impl Transaction {
         })?;
         let arguments = arguments(json, function)?;
         let (seconds, blocks) = (count(json, "delay_seconds")?, count(json, "delay_blocks")?);
-        let env = EnvStep { seconds, blocks, block: block(json)? };
+        let env = EnvStep { seconds, blocks, block: block(json)?, is_batched: json[BATCHED] == true };
         let call = CallId { target, function: function.id };
         let at = optional(json, "address", address)?;
         let callback = object(json)?.get("reaction").map(|callback| Callback::from_json(callback, calls));
@@ -157,6 +158,8 @@ impl Deployment {
 
 /// Marks a call that belongs to the setup.
 const SETUP: &str = "setup";
+/// Marks a call that shares a transaction with the one before it.
+const BATCHED: &str = "same_transaction";
 
 impl SetupStep {
     fn to_json(&self, calls: &CallTable) -> Json {
@@ -249,6 +252,9 @@ fn call(
     });
     if instance.name != instance.contract {
         json["target_contract"] = json!(instance.contract);
+    }
+    if env.is_batched {
+        json[BATCHED] = json!(true);
     }
     let BlockWords { prevrandao, base_fee, coinbase } = env.block;
     if let Some(word) = prevrandao {

@@ -72,6 +72,7 @@ pub use sequence::Sequence;
 pub use setup::{Deployment, Setup, SetupStep};
 pub use signed::takes_signature;
 pub use stored::Adapted;
+pub(crate) use svm::takes_svm_word;
 pub use svm::unused_svm_words;
 pub use test_rules::Omission;
 pub(crate) use test_rules::{FixedSetup, TestRules};

@@ -1,29 +1,28 @@
 //! Property tests on random types and values: encoding agrees with alloy, calldata and JSON round-trip, a mutation
 //! changes one position, and a word reads back as it was set.
 
+use super::{
+    adapt::Adaptation,
+    calls::{CallId, CallTable, InstanceId},
+    dictionary::Dictionary,
+    encode,
+    env::{BlockWords, EnvStep},
+    interface::{FunctionId, Interface},
+    mutate::mutate,
+    print::solidity_literal,
+    sequence::Sequence,
+    setup::{Deployment, Setup},
+    text,
+    transaction::Transaction,
+    types::{Parameter, Type},
+    value::{Value, ValueSource},
+    words::{Position, ValuePart, locate, set_word, shape, word, words},
+};
 use alloy_dyn_abi::DynSolType;
 use alloy_primitives::{Address, U256};
 use proptest::prelude::*;
 use rand::{Rng, RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
-
-use super::calls::{CallId, CallTable, InstanceId};
-use super::env::{BlockWords, EnvStep};
-use super::interface::{FunctionId, Interface};
-use super::print::solidity_literal;
-use super::sequence::Sequence;
-use super::setup::{Deployment, Setup};
-use super::transaction::Transaction;
-use super::words::{Position, ValuePart, locate, set_word, shape, word, words};
-use super::{
-    adapt::Adaptation,
-    dictionary::Dictionary,
-    encode,
-    mutate::mutate,
-    text,
-    types::{Parameter, Type},
-    value::{Value, ValueSource},
-};
 
 fn any_type() -> impl Strategy<Value = Type> {
     let leaf = prop_oneof![
@@ -97,7 +96,7 @@ fn undone(mut after: Value, before: &Value, ty: &Type, at: &Position) -> Value {
             assert_ne!(old, new);
             // Setting one chunk of a string may give invalid UTF-8. Restore the whole value then.
             if !set_word(here, inner, &part, old) {
-                assert!(matches!(inner, Type::String | Type::Enum { .. }));
+                std::assert_matches!(inner, Type::String | Type::Enum { .. });
                 here.clone_from(there);
             }
         }
@@ -274,7 +273,12 @@ fn any_sequence(calls: &CallTable, seed: u64) -> Sequence {
         arguments: draw(inputs, &mut rng),
         sender: Address::repeat_byte(rng.random()),
         value: U256::from(rng.next_u64()),
-        env: EnvStep { seconds: rng.next_u64(), blocks: rng.next_u64(), block: any_block(&mut rng) },
+        env: EnvStep {
+            seconds: rng.next_u64(),
+            blocks: rng.next_u64(),
+            block: any_block(&mut rng),
+            is_batched: rng.next_u64().is_multiple_of(2),
+        },
         at: None,
         gas_limit: None,
         callback: None,

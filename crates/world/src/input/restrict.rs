@@ -57,10 +57,12 @@ impl CallTable {
             env.block = Default::default();
             transaction.gas_limit = None;
         }
+        let has_inputs = transaction.has_svm_words() && self.takes_svm_words(call);
         transaction.callback.take_if(|callback| {
             // `allows` checks the callback's remaining calls recursively.
             let is_forbidden = |inner: &Transaction| self.property(inner.call).is_some() || !self.allows(inner);
-            tests.has_handlers || matches!(&callback.action, CallbackAction::Call(inner) if is_forbidden(inner))
+            tests.has_handlers && !has_inputs
+                || matches!(&callback.action, CallbackAction::Call(inner) if is_forbidden(inner))
         });
         rules.allowed.as_ref().is_none_or(|allowed| allowed.contains(&call))
     }

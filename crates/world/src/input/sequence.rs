@@ -20,9 +20,10 @@ impl Sequence {
 
     /// Sets a word that the callback of a transaction returns. A test and its `setUp()` share those of `svm`.
     pub fn set_returned_word(&mut self, transaction: usize, index: usize, word: U256) -> bool {
+        let shared = self.transactions.get(transaction).and_then(|call| call.callback.clone());
         let mut is_set = false;
         for (position, call) in self.transactions.iter_mut().enumerate() {
-            if position == transaction || call.has_svm_words() {
+            if position == transaction || call.has_svm_words() && call.callback == shared {
                 is_set |= call.set_returned_word(index, word);
             }
         }
@@ -39,6 +40,11 @@ impl Sequence {
     /// Whether a call has a gas limit.
     pub fn has_gas_limit(&self) -> bool {
         self.transactions.iter().any(|call| call.gas_limit.is_some())
+    }
+
+    /// Whether two calls share a transaction.
+    pub fn has_batch(&self) -> bool {
+        self.transactions.iter().any(|call| call.env.is_batched)
     }
 
     /// The last step, unless it is a deployment.

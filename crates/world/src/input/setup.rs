@@ -1,15 +1,16 @@
 //! A [`Setup`] deploys the instances of a world and makes the calls that connect them, before the transactions that are fuzzed.
 //! Its words are chosen, mutated and shrunk like any others.
 
+use super::{
+    encode::encode,
+    env::EnvStep,
+    ids::{CallId, InstanceId},
+    interface::FunctionId,
+    transaction::Transaction,
+    value::Value,
+};
 use alloy_primitives::{Address, U256};
 use std::{ops::Range, sync::Arc};
-
-use super::encode::encode;
-use super::env::EnvStep;
-use super::ids::{CallId, InstanceId};
-use super::interface::FunctionId;
-use super::transaction::Transaction;
-use super::value::Value;
 
 /// The call of a constructor.
 #[derive(Clone, Debug, PartialEq)]
@@ -76,7 +77,7 @@ impl SetupStep {
     }
 
     /// The step that makes a call, which may be of a constructor.
-    pub(crate) fn of_call(call: Transaction) -> Self {
+    pub fn of_call(call: Transaction) -> Self {
         if call.call.function == FunctionId::CONSTRUCTOR {
             Self::Deploy(Deployment::of_call(&call))
         } else {
@@ -84,7 +85,8 @@ impl SetupStep {
         }
     }
 
-    pub(crate) fn as_call(&self) -> Transaction {
+    /// The step as a call. A deployment is a call of the constructor.
+    pub fn as_call(&self) -> Transaction {
         match self {
             Self::Call(transaction) => transaction.clone(),
             Self::Deploy(deployment) => deployment.as_call(),

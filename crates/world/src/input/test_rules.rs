@@ -1,6 +1,6 @@
 //! [`TestRules`] extend a test harness's [`CallRules`](super::CallRules) with fixed inputs and skipped tests.
 
-use super::{interface::FunctionId, value::Value};
+use super::{ids::InstanceId, interface::FunctionId, value::Value};
 use alloy_primitives::{Address, U256};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,8 +13,10 @@ pub struct TestRules {
     pub(crate) fixtures: BTreeMap<(u16, FunctionId), Vec<Vec<Value>>>,
     /// The tests written for a symbolic executor. Only a failed assertion fails one; any other revert rejects the input.
     pub(crate) symbolic: BTreeSet<FunctionId>,
-    /// Whether those may call Halmos's cheatcodes.
+    /// Whether those may call Halmos's cheatcodes or `vm.random…`.
     pub(crate) uses_svm: bool,
+    /// The instances that may call `vm.random…`.
+    pub(crate) random_handlers: BTreeSet<InstanceId>,
     /// Whether `setUp()` records a failed assertion, which fails every test.
     pub fails_in_setup: bool,
     /// The calls that `beforeTestSetup` puts before each test.

@@ -239,7 +239,7 @@ pub(super) fn bytes_of_length<R: Rng + ?Sized>(rng: &mut R, length: usize, sourc
             } else {
                 rng.fill_bytes(selector);
             }
-            for chunk in rest.chunks_exact_mut(32) {
+            for chunk in rest.as_chunks_mut::<32>().0 {
                 let word = match rng.random_range(0..4u32) {
                     0 => address(rng, source).into_word(),
                     _ => B256::from(number::number(rng, 256, source.dictionary)),

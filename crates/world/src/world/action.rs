@@ -71,7 +71,8 @@ impl World {
             }
         };
         let gas_limit = action.transaction().and_then(|transaction| transaction.gas_limit);
-        Call { sender: action.sender(), target, value, moment, gas_limit, scripted }
+        let is_batched = action.transaction().is_some_and(|transaction| transaction.env.is_batched);
+        Call { sender: action.sender(), target, value, moment, gas_limit, is_batched, scripted }
     }
 
     /// The result of an action on a state, and the state after it: unchanged except for the time if it failed.

@@ -85,7 +85,7 @@ impl Blueprint {
     }
 
     /// The built-in mock, if the instance is one.
-    pub(super) fn mock(&self) -> Option<Mock> {
+    pub(crate) fn mock(&self) -> Option<Mock> {
         if let Self::StandIn(name) = self { Mock::of_type_name(name) } else { None }
     }
 

@@ -393,6 +393,7 @@ impl Linker<'_> {
                 value: U256::ZERO,
                 moment: state.moment(),
                 gas_limit: None,
+                is_batched: false,
                 scripted: None,
             };
             let outcome = executor.execute(state, &call);

@@ -30,7 +30,7 @@ const OPTIONAL: [&str; 7] = [
 
 /// A built-in contract.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Mock {
+pub(crate) enum Mock {
     Erc20,
     /// An ERC-20 with six decimals.
     Usdc,

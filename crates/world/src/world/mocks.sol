@@ -36,15 +36,17 @@ abstract contract Fungible {
     function approve(address spender, uint256 amount) external returns (bool) {
         allowance[msg.sender][spender] = amount;
         emit Approval(msg.sender, spender, amount);
-        return true;
+        return result(true);
     }
 
-    function transfer(address to, uint256 amount) external returns (bool) { return move(msg.sender, to, amount); }
+    function transfer(address to, uint256 amount) external returns (bool) { return result(move(msg.sender, to, amount)); }
 
     function transferFrom(address from, address to, uint256 amount) external returns (bool) {
         spend(from, amount);
-        return move(from, to, amount);
+        return result(move(from, to, amount));
     }
+
+    function result(bool ok) internal view virtual returns (bool) { return ok; }
 
     function spend(address from, uint256 amount) internal virtual {
         uint256 allowed = allowance[from][msg.sender];
@@ -80,7 +82,19 @@ abstract contract Fungible {
 }
 
 contract BuiltinERC20 is Fungible, Mintable {
-    function decimals() external pure virtual returns (uint8) { return 18; }
+    bool private returnsNothing;
+    bool private hasSixDecimals;
+
+    // Makes transfers and approvals return nothing, as those of USDT do.
+    function returnNothing() external onlyMinter { returnsNothing = true; }
+    function useSixDecimals() external onlyMinter { hasSixDecimals = true; }
+
+    function decimals() external view virtual returns (uint8) { return hasSixDecimals ? 6 : 18; }
+
+    function result(bool ok) internal view override returns (bool) {
+        if (returnsNothing) assembly { return(0, 0) }
+        return ok;
+    }
 
     function mint(address to, uint256 amount) external onlyMinter returns (bool) {
         issue(to, amount);

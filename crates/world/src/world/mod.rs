@@ -62,6 +62,7 @@ pub use initializer::{
     InitializerModifier, has_first_initializer, initializer_modifier, is_first_initializer, is_initializer,
 };
 pub use mocks::MOCKS_SOURCE;
+pub(crate) use mocks::Mock;
 pub use plan::Plan;
 pub use plan_store::EXECUTABLE;
 pub(crate) use planner::plan_behind_proxy;

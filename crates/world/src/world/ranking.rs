@@ -19,7 +19,7 @@ use crate::input::{CallId, CallTable, InstanceId, Setup, SetupStep, Transaction}
 use alloy_primitives::Bytes;
 use bellwether_evm::code::Programs;
 use bellwether_source::names;
-use std::{mem, sync::Arc};
+use std::{cmp::Reverse, mem, sync::Arc};
 
 /// The most candidates that are rehearsed for one contract. A heuristic.
 const MAX_CANDIDATES: usize = 6;
@@ -196,13 +196,15 @@ impl Ranking<'_> {
 
     /// Rehearses a candidate, which replaces the best one if it is better.
     fn challenge(&mut self, best: &mut Option<Candidate>, seen: &mut Vec<Picks>, picks: Picks) {
-        if seen.contains(&picks) || best.as_ref().is_some_and(|best| best.rehearsal.score == best.rehearsal.full_score)
-        {
+        let is_perfect =
+            |it: &Candidate| it.rehearsal.score == it.rehearsal.full_score && it.rehearsal.unheld_tokens == 0;
+        if seen.contains(&picks) || best.as_ref().is_some_and(is_perfect) {
             return;
         }
         seen.push(picks.clone());
         let Some(candidate) = self.candidate(picks) else { return };
-        let merit = |it: &Candidate| (!it.is_locked, it.rehearsal.score);
+        // Calls with an amount of zero succeed even with a token that nobody can get.
+        let merit = |it: &Candidate| (!it.is_locked, it.rehearsal.score, Reverse(it.rehearsal.unheld_tokens));
         if best.as_ref().is_none_or(|best| merit(&candidate) > merit(best)) {
             *best = Some(candidate);
         }

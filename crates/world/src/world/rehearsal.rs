@@ -9,7 +9,7 @@ use super::{
     plan::Plan,
     repair::{Attempts, Guesses, KnownCall, Point, Repairer, Runner, Work, fails_assertion},
 };
-use crate::input::{CallId, EnvStep, FunctionKind, InstanceId, Transaction};
+use crate::input::{CallId, EnvStep, FunctionKind, InstanceId, Origin, Transaction};
 use alloy_primitives::Address;
 use bellwether_evm::{
     code::Programs,
@@ -64,6 +64,8 @@ pub(super) struct Rehearsal {
     pub(super) score: usize,
     /// The highest possible score.
     pub(super) full_score: usize,
+    /// The tokens among the dependencies that the user neither holds after the setup nor gets from a call.
+    pub(super) unheld_tokens: usize,
     /// The functions that had an effect, also those of dependencies.
     pub(super) effective: BTreeSet<CallId>,
     /// The calls that reverted for good, or until they got enablers, each with its state.
@@ -81,6 +83,7 @@ impl Rehearsal {
         let mut executor = plan.executor(programs);
         let mut repairer = Repairer::new(&plan.world, &generator, &mut executor, plan.world.genesis.clone());
         set_up(&mut repairer, plan);
+        let mut unheld = tokens_not_held(&plan.world, &mut repairer);
         survey_dependencies(&mut repairer);
         let mut successes = BTreeMap::<CallId, Arc<KnownCall>>::new();
         let mut blocked = Vec::new();
@@ -101,6 +104,8 @@ impl Rehearsal {
             }
         }
 
+        let writes = Vec::from_iter(successes.values().flat_map(|step| &step.writes));
+        unheld.retain(|token| writes.iter().all(|place| place.slot.address != *token));
         let attempts = repairer.attempts;
         let score = goals.iter().map(|goal| if is_wired(*goal) { 2 } else { attempts.points(*goal) }).sum();
         let asserted = goals.iter().filter_map(|goal| attempts.asserted.get(goal));
@@ -110,7 +115,14 @@ impl Rehearsal {
                 blocked.push((call, state));
             }
         }
-        Self { seeds, score, full_score: 2 * goals.len(), effective: attempts.effective, blocked }
+        Self {
+            seeds,
+            score,
+            full_score: 2 * goals.len(),
+            unheld_tokens: unheld.len(),
+            effective: attempts.effective,
+            blocked,
+        }
     }
 
     /// Whether no seed reverts on a new build. A failing `assert` does not count, so adding one leaves the world as it is.
@@ -146,6 +158,22 @@ fn set_up(repairer: &mut Repairer<'_>, plan: &Plan) {
     repairer.attempts = Attempts::default();
     repairer.spent = Work::default();
     repairer.prefers_ordinary_numbers = true;
+}
+
+/// The addresses of the dependencies that are tokens, and in which the user has no balance.
+fn tokens_not_held(world: &World, repairer: &mut Repairer<'_>) -> Vec<Address> {
+    let generator = repairer.generator;
+    let mut unheld = Vec::new();
+    for (target, token) in generator.calls.deployed().skip(1).filter(|(_, it)| it.interface.is_token()) {
+        let Some(function) = token.interface.by_signature("balanceOf(address)") else { continue };
+        let call = generator.default_call(CallId { target, function: function.id }, USER, USER, 0);
+        let state = &repairer.point.state;
+        let (outcome, _) = world.act(repairer.executor, &generator.calls, Action::Call(&call), state);
+        if token.origin != Origin::StandIn && outcome.output.iter().all(|byte| *byte == 0) {
+            unheld.push(token.address);
+        }
+    }
+    unheld
 }
 
 /// Learns what the functions of dependencies write, from the deployer's plain calls.

@@ -16,6 +16,7 @@ local told = {}
 --- @field notFuzzed integer how many are not, although they should be
 --- @field executionsPerSecond integer transactions a second
 --- @field findings integer how many are shown
+--- @field listedFindings integer how many of those are no hints
 --- @field tests? table<'passed'|'failed'|'notRun'|'skipped'|'pending', integer> how many tests are in each state
 --- @field targets? { reached: integer, unreachable: integer, open: integer } how what the last save changed stands
 --- @field message? string what else there is to know
@@ -34,11 +35,11 @@ function M.status()
   for _, client in ipairs(clients()) do
     local status = told[client.id]
     if status and not client:is_stopped() then
-      all = all or { state = status.state, contracts = 0, notFuzzed = 0, executionsPerSecond = 0, findings = 0 }
+      all = all or { state = status.state, contracts = 0, notFuzzed = 0, executionsPerSecond = 0, findings = 0, listedFindings = 0 }
       if ORDER[status.state] < ORDER[all.state] then
         all.state = status.state
       end
-      for _, key in ipairs({ 'contracts', 'notFuzzed', 'executionsPerSecond', 'findings' }) do
+      for _, key in ipairs({ 'contracts', 'notFuzzed', 'executionsPerSecond', 'findings', 'listedFindings' }) do
         all[key] = all[key] + (status[key] or 0)
       end
       for _, counts in ipairs({ 'tests', 'targets' }) do
@@ -74,8 +75,8 @@ function M.statusline()
   elseif status.state == 'quiet' and status.notFuzzed > 0 then
     words = 'quiet, fuzzed ' .. contracts
   end
-  if status.findings > 0 then
-    words = words .. ', ' .. counted(status.findings, 'finding')
+  if status.listedFindings > 0 then
+    words = words .. ', ' .. counted(status.listedFindings, 'finding')
   end
   local tests = {}
   for _, state in ipairs({ { 'failed', 'failed' }, { 'passed', 'passed' }, { 'notRun', 'not run' }, { 'pending', 'pending' } }) do
@@ -167,6 +168,13 @@ end
 --- What `:Bellwether` takes, each with what it does.
 --- @type table<string, fun()>
 M.commands = {
+  overview = function()
+    if #clients() == 0 then
+      say(NO_SERVER, vim.log.levels.WARN)
+    else
+      require('bellwether.overview').open()
+    end
+  end,
   pause = function()
     execute('bellwether.pause')
   end,

@@ -107,8 +107,6 @@ async fn one_of_two_gets_the_number_of_a_dead_machine_in_a_folder() {
 #[ignore = "needs moto, a storage emulator in Python"]
 async fn one_of_two_gets_the_number_of_a_dead_machine_on_an_s3_server() {
     let server = servers::s3("corpora");
-    // Another test may have installed the provider already.
-    let _ = rustls::crypto::ring::default_provider().install_default();
     let store = AmazonS3Builder::new()
         .with_endpoint(format!("http://127.0.0.1:{}", server.port()))
         .with_allow_http(true)

@@ -2,8 +2,8 @@
 //! else reads the raw client capabilities.
 
 use super::command::{
-    Control, EXPLAIN, IGNORE_CHANGE, MUTATE, PIN_BEHAVIOUR, RECORD, SHOW_FINDING, SHOW_RUN, SHOW_TEST, SUGGEST,
-    WRITE_IGNORE, WRITE_MUTANT_TEST, WRITE_TEST,
+    Control, EXPLAIN, FINISH_TEST, IGNORE_CHANGE, KEEP_FACT, MUTATE, PIN_BEHAVIOUR, PIN_FACT, RECORD, SHOW_FINDING,
+    SHOW_RUN, SHOW_TEST, SUGGEST, WRITE_IGNORE, WRITE_MUTANT_TEST, WRITE_TEST,
 };
 use crate::lsp::documents::position::Encoding;
 use tower_lsp_server::ls_types::{
@@ -31,6 +31,8 @@ pub(crate) struct Capabilities {
     pub(crate) diagnostic_refresh: bool,
     /// Renders Markdown in a hover.
     pub(crate) hover_markdown: bool,
+    /// Expands snippets in completions.
+    pub(crate) snippets: bool,
     /// Supports code action literals, not only commands.
     pub(crate) code_action_literals: bool,
     /// Shows disabled code actions with their reason.
@@ -85,6 +87,9 @@ impl Capabilities {
                 .and_then(|workspace| workspace.diagnostics.as_ref()?.refresh_support)
                 .unwrap_or(false),
             hover_markdown: hover.is_some_and(|formats| formats.contains(&MarkupKind::Markdown)),
+            snippets: text_document
+                .and_then(|text| text.completion.as_ref()?.completion_item.as_ref()?.snippet_support)
+                .unwrap_or(false),
             code_action_literals: action.is_some_and(|action| action.code_action_literal_support.is_some()),
             disabled_actions: action.and_then(|action| action.disabled_support).unwrap_or(false),
             resolve_edits: action
@@ -125,8 +130,11 @@ impl Capabilities {
     pub(crate) fn commands(self) -> impl Iterator<Item = &'static str> {
         let write = self.actions_are_commands().then_some([WRITE_TEST, WRITE_IGNORE]).into_iter().flatten();
         let show = self.show_document.then_some([SHOW_TEST, SHOW_FINDING]).into_iter().flatten();
-        let changes =
-            self.apply_edit.then_some([PIN_BEHAVIOUR, IGNORE_CHANGE, SUGGEST, WRITE_MUTANT_TEST]).into_iter().flatten();
+        let changes = self
+            .apply_edit
+            .then_some([PIN_BEHAVIOUR, IGNORE_CHANGE, SUGGEST, KEEP_FACT, PIN_FACT, FINISH_TEST, WRITE_MUTANT_TEST])
+            .into_iter()
+            .flatten();
         Control::ALL
             .map(Control::name)
             .into_iter()
@@ -232,6 +240,7 @@ mod tests {
             code_description: true,
             pulls_diagnostics: false,
             hover_markdown: true,
+            snippets: false,
             code_action_literals: true,
             disabled_actions: true,
             resolve_edits: false,

@@ -25,6 +25,15 @@ pub(crate) const IGNORE_CHANGE: &str = "bellwether.ignoreChange";
 /// Inserts suggested annotations. Arguments: a file and the name of a contract in it.
 pub(crate) const SUGGEST: &str = "bellwether.suggestAnnotations";
 
+/// Inserts the annotation of a fact. Argument: its id.
+pub(crate) const KEEP_FACT: &str = "bellwether.keepFact";
+
+/// Finishes the regression test of a fixed finding. Argument: the id of that finding.
+pub(crate) const FINISH_TEST: &str = "bellwether.finishTest";
+
+/// Writes a test that pins a fact. Argument: its id.
+pub(crate) const PIN_FACT: &str = "bellwether.pinFact";
+
 /// Starts mutation testing. Arguments: a file, and optionally the name of a function in it.
 pub(crate) const MUTATE: &str = "bellwether.mutate";
 

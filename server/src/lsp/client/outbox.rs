@@ -44,6 +44,22 @@ pub(crate) enum Outgoing {
     Progress(u32, WorkDoneProgress),
     /// Asks whether a workspace is trusted.
     Ask(Question),
+    Offer(Offer),
+}
+
+/// A message with one button.
+#[derive(Debug, Clone)]
+pub(crate) struct Offer {
+    pub(crate) words: String,
+    pub(crate) button: &'static str,
+    /// Gets whether the user has pressed it.
+    pub(crate) answer: tokio::sync::mpsc::UnboundedSender<bool>,
+}
+
+impl PartialEq for Offer {
+    fn eq(&self, other: &Self) -> bool {
+        self.answer.same_channel(&other.answer)
+    }
 }
 
 /// A question to the user about a workspace.
@@ -144,6 +160,13 @@ impl Outbox {
     pub(crate) fn new() -> (Self, Deliveries) {
         let shared = Arc::<Shared>::default();
         (Self { shared: shared.clone() }, Deliveries { shared })
+    }
+
+    /// Shows a message with a button, and waits for whether the user presses it.
+    pub(crate) async fn offer(&self, words: String, button: &'static str) -> bool {
+        let (answer, mut answered) = tokio::sync::mpsc::unbounded_channel();
+        self.send(Outgoing::Offer(Offer { words, button, answer }));
+        answered.recv().await == Some(true)
     }
 
     /// Queues a message.

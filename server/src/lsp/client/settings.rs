@@ -21,6 +21,8 @@ pub(crate) struct ClientSettings {
     pub(crate) finding_commands: bool,
     /// Whether the client has a command that starts the debugger.
     pub(crate) debug_command: bool,
+    /// Whether the client runs the commands that a hover links to.
+    pub(crate) command_links: bool,
     /// Whether `calm` is on unless the user sets it.
     pub(crate) calm_by_default: bool,
     /// Whether a hover anywhere on a finding's line shows it.
@@ -42,6 +44,7 @@ impl ClientSettings {
         let hovers_on_line = take_option("hoverOnLine") == Some(Value::Bool(true));
         let finding_commands = take_option("findingCommands") == Some(Value::Bool(true));
         let debug_command = take_option("debugCommand") == Some(Value::Bool(true));
+        let command_links = take_option("commandLinks") == Some(Value::Bool(true));
         let calm_by_default = take_option("calmByDefault") == Some(Value::Bool(true));
         let live_tests = take_option("liveTests") == Some(Value::Bool(true));
         let (user, warnings) = Config::from_json(&options);
@@ -52,6 +55,7 @@ impl ClientSettings {
                 diagnostics_in_hover,
                 finding_commands,
                 debug_command,
+                command_links,
                 calm_by_default,
                 hovers_on_line,
                 live_tests,

@@ -53,6 +53,8 @@ pub(crate) struct StatusParams {
     pub(crate) executions_per_second: u64,
     /// The number of findings that are shown.
     pub(crate) findings: usize,
+    /// Those of them that are no hints.
+    pub(crate) listed_findings: usize,
     /// Whether accepted behaviour is the baseline of a project.
     pub(crate) has_accepted_behaviour: bool,
     /// The number of tests in each state, if there are any.
@@ -110,6 +112,7 @@ mod tests {
             not_fuzzed: 4,
             executions_per_second: 2,
             findings: 3,
+            listed_findings: 2,
             has_accepted_behaviour: false,
             tests: None,
             targets: None,
@@ -200,7 +203,7 @@ mod tests {
         assert_eq!(
             json,
             serde_json::json!({
-                "state": "quiet", "contracts": 1, "notFuzzed": 4, "executionsPerSecond": 2, "findings": 3,
+                "state": "quiet", "contracts": 1, "notFuzzed": 4, "executionsPerSecond": 2, "findings": 3, "listedFindings": 2,
                 "hasAcceptedBehaviour": false,
             })
         );

@@ -4,8 +4,7 @@ use crate::lsp::project::results::Results;
 use bellwether_diff::EditReport;
 use bellwether_fuzzer::{ContractSurvey, FunctionSurvey};
 
-pub(super) const BREAKS_RULE: &str = "breaks a rule of the baseline";
-pub(super) const TO_REVIEW: &str = "an edit to review";
+pub(super) const BREAKS_RULE: &str = "breaks a rule of the base";
 
 /// The report on a function, if it is edited.
 pub(super) fn of<'a>(

@@ -13,8 +13,7 @@ pub(in crate::lsp) struct Lens<'a> {
     pub(in crate::lsp) subject: Span,
     /// The displayed text.
     pub(in crate::lsp) title: String,
-    /// The text with `calm`; `None` if the lens is then left out.
-    pub(super) calm_title: Option<String>,
+
     /// The id of the finding that a click shows.
     pub(in crate::lsp) finding: Option<&'a str>,
     /// The message shown on click if there is no finding.
@@ -23,6 +22,8 @@ pub(in crate::lsp) struct Lens<'a> {
     pub(in crate::lsp) is_stale: bool,
     /// Whether it has no verdict, which a moment of fuzzing may change.
     pub(super) is_inconclusive: bool,
+    /// Whether `calm` leaves it out.
+    pub(super) is_minor: bool,
 }
 
 impl<'a> Lens<'a> {
@@ -33,11 +34,12 @@ impl<'a> Lens<'a> {
             span: head(source, subject),
             subject,
             title,
-            calm_title: None,
+
             finding: None,
             explanation,
             is_stale: false,
             is_inconclusive: false,
+            is_minor: false,
         }
     }
 }

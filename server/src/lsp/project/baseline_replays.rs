@@ -41,7 +41,7 @@ impl BaselineReplays {
         };
         match std::thread::Builder::new().name("old-failures".to_owned()).spawn(work) {
             Ok(_) => self.is_running = true,
-            Err(error) => tracing::error!("cannot start the thread that replays findings on the baseline: {error}"),
+            Err(error) => tracing::error!("cannot start the thread that replays findings on the base: {error}"),
         }
     }
 

@@ -47,8 +47,8 @@ const POLL_RATIO: u32 = 50;
 /// The least time that the fuzzers get to answer a save before its worlds are planned afresh. Heuristic.
 const REPLAN_DELAY: Duration = Duration::from_secs(2);
 
-/// How long the search runs at full speed after a build. Heuristic.
-const FULL_SPEED: Duration = Duration::from_secs(120);
+/// The CPU time without a discovery after which the search rests. Heuristic.
+const PLATEAU: Duration = Duration::from_secs(5);
 
 enum Order {
     Build(Box<BuildOrder>),
@@ -373,8 +373,8 @@ impl BuildLoop {
         }
         let campaign = self.campaign(&project, order.paused);
         // A user who sets a time gets all of it at full speed.
-        let tapers = project.config.budget_seconds.unwrap_or(0) == 0;
-        campaign.iter().for_each(|campaign| campaign.taper_after(tapers.then_some(FULL_SPEED)));
+        let rests = project.config.budget_seconds.unwrap_or(0) == 0;
+        campaign.iter().for_each(|campaign| campaign.rest_after(rests.then_some(PLATEAU)));
         let rebases = campaign.as_ref().is_some_and(|campaign| {
             let is_recorded = self.recordings.refresh(&project);
             let has_other_base = self.committed.configure(&project, None) || self.committed.has_arrived();

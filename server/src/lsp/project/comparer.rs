@@ -11,7 +11,7 @@ use anyhow::{Result, anyhow};
 use bellwether_campaign::Campaign;
 use bellwether_diff::StaleAcceptance;
 use bellwether_source::{
-    compile::{Build, Compiler, Timeouts, Toolchain, cache_folder},
+    compile::{Build, Compiler, Source, Timeouts, Toolchain, cache_folder},
     project::Project,
 };
 use std::{
@@ -54,6 +54,8 @@ pub(super) struct Comparer {
     accepted: Option<Arc<Texts>>,
     /// The comments that were last reported as covering nothing.
     stale: Vec<StaleAcceptance>,
+    /// The files that were last reported as new.
+    new_files: Vec<PathBuf>,
     /// The id of the baseline build in use, or the error that prevents comparison.
     current: Result<Option<String>, String>,
 }
@@ -69,6 +71,7 @@ impl Comparer {
             baseline: None,
             accepted: None,
             stale: Vec::new(),
+            new_files: Vec::new(),
             current: Ok(None),
         };
         std::thread::Builder::new().name("baseline".to_owned()).spawn(move || comparer.work(&jobs))?;
@@ -103,6 +106,7 @@ impl Comparer {
             self.events.emit(ProjectEvent::Accepted(self.accepted.clone()));
         }
         self.report_stale_acceptances(&job.build);
+        self.report_new_files(&job.build);
         let started = started.unwrap_or_else(|_| Err(anyhow!("internal error; see the log")));
         let now = started.map_err(|error| format!("{error:#}"));
         if now != self.current
@@ -125,6 +129,15 @@ impl Comparer {
         if stale != self.stale {
             self.events.emit(ProjectEvent::StaleAcceptances(stale.clone()));
             self.stale = stale;
+        }
+    }
+
+    fn report_new_files(&mut self, build: &Build) {
+        let is_new = |source: &Source| self.baseline.as_ref().is_some_and(|(_, baseline)| baseline.lacks(source));
+        let new_files = Vec::from_iter(build.sources.iter().filter(|it| is_new(it)).map(|it| it.path.clone()));
+        if new_files != self.new_files {
+            self.events.emit(ProjectEvent::NewFiles(new_files.clone()));
+            self.new_files = new_files;
         }
     }
 

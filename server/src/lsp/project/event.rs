@@ -7,7 +7,7 @@ use bellwether_finding::Finding;
 use bellwether_fuzzer as fuzz;
 use bellwether_source::compile::CompilerEvent;
 use bellwether_world::harness::Harness;
-use std::sync::Arc;
+use std::{path::PathBuf, sync::Arc};
 
 /// A project's id, assigned in order of opening and never reused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,6 +29,8 @@ pub(crate) enum ProjectEvent {
     Accepted(Option<Arc<Texts>>),
     /// The comments that accept nothing have changed.
     StaleAcceptances(Vec<StaleAcceptance>),
+    /// The files that the baseline lacks.
+    NewFiles(Vec<PathBuf>),
     /// The comparison found or shrank a change.
     BehaviourChanged,
     /// The calls of new findings were run on the baseline.

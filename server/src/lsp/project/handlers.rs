@@ -1,5 +1,6 @@
 //! Applies the events of a project's builder and campaign to its results.
 
+use super::TRICKLE_INTERVAL;
 use super::{
     EARLY_TESTS_INTERVAL, FuzzedProject, FuzzingTime,
     build::{BuildFailure, Built, Compiled, Success},
@@ -55,6 +56,7 @@ impl FuzzedProject {
                 self.update_behaviour();
             }
             ProjectEvent::StaleAcceptances(stale) => self.results_mut().stale_acceptances = stale.into(),
+            ProjectEvent::NewFiles(files) => self.results_mut().new_files = files.into(),
             ProjectEvent::BehaviourChanged => self.update_behaviour(),
             ProjectEvent::ReplayedOnBaseline { generation, replays } => {
                 if generation == self.generation {
@@ -219,6 +221,7 @@ impl FuzzedProject {
             Fuzzed::Quiet { generation } if generation == self.generation => {
                 tracing::info!(project = %place, "quiet");
                 self.quiet = true;
+                self.trickles_at = Some(now + TRICKLE_INTERVAL);
                 // The results are final. A campaign cannot be queried while it is being rebased.
                 let mut changed = self.shows_targets;
                 if !self.queue.busy() {

@@ -70,7 +70,7 @@ impl Learner {
     fn work(&self) {
         while let Some(lesson) = self.next.take().or_else(|| self.lessons.recv().ok()) {
             if contain(|| self.take(&lesson)).is_err() {
-                tracing::error!("internal error: learning the rules of the baseline panicked");
+                tracing::error!("internal error: learning the rules of the base panicked");
             }
         }
     }

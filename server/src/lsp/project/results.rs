@@ -66,10 +66,14 @@ pub(crate) struct Results {
     pub(super) earlier_behaviour: Option<Arc<(String, DiffReport)>>,
     /// The comments that accept nothing.
     pub(crate) stale_acceptances: Arc<[StaleAcceptance]>,
+    /// The files that the baseline lacks.
+    pub(crate) new_files: Arc<[PathBuf]>,
     /// Whether the client wants `calm` unless the user sets it.
     pub(super) is_calm_by_default: bool,
     /// Whether the last save still has its share of the search.
     is_searching_edit: bool,
+    /// Whether the search has ended, so that no verdict changes before the next save.
+    pub(crate) is_search_over: bool,
     settled: Arc<Settled>,
     /// Whether the project has been fuzzed on an earlier build.
     is_rebased: bool,
@@ -222,9 +226,8 @@ impl Results {
     /// Records how far the search was at the last measurement.
     pub(super) fn set_progress(&mut self, progress: &SearchProgress) {
         self.is_searching_edit = progress.is_searching_edit && !progress.is_over;
-        if self.is_calm() {
-            Arc::make_mut(&mut self.settled).update(&self.measured.survey, progress);
-        }
+        self.is_search_over = progress.is_over;
+        Arc::make_mut(&mut self.settled).update(&self.measured.survey, progress);
     }
 
     pub(crate) fn settled(&self) -> &Settled {
@@ -263,8 +266,8 @@ impl Results {
     }
 
     /// The findings that have come with a save.
-    pub(crate) fn introduced_findings(&self) -> impl Iterator<Item = &Finding> {
-        self.findings().map(|finding| &**finding).filter(|finding| self.introduced.contains(&finding.id))
+    pub(crate) fn introduced_findings(&self) -> impl Iterator<Item = &Arc<Finding>> {
+        self.findings().filter(|finding| self.introduced.contains(&finding.id))
     }
 
     /// The failing assertions that have come with a save, and may only have been found late.
@@ -358,16 +361,21 @@ impl Results {
 
     /// Adds a finding that was confirmed on this build. Returns whether it was known.
     pub(crate) fn found(&mut self, finding: Arc<Finding>) -> bool {
+        self.confirmed.insert(finding.id.clone());
+        self.insert(finding)
+    }
+
+    /// Adds or replaces a finding. Returns whether it was known.
+    fn insert(&mut self, finding: Arc<Finding>) -> bool {
         if self.is_rebased && !self.findings.contains_key(&finding.id) {
             self.introduced.insert(finding.id.clone());
         }
-        self.confirmed.insert(finding.id.clone());
         self.findings.insert(finding.id.clone(), finding).is_some()
     }
 
     /// Replaces a finding by one with a shorter sequence.
     pub(crate) fn shrunk(&mut self, finding: Arc<Finding>) {
-        self.findings.insert(finding.id.clone(), finding);
+        self.insert(finding);
     }
 
     /// Removes a finding that no longer fails. Returns whether it was known.
@@ -391,6 +399,11 @@ impl Results {
         let (mut outdated, current): (Vec<_>, Vec<_>) = shown.partition(|finding| self.is_outdated(finding));
         outdated.retain(|old| !current.iter().any(|new| place(old) == place(new)));
         distinct(current.into_iter().chain(outdated)).into_iter()
+    }
+
+    /// The findings that an editor lists as problems, which leaves out hints.
+    pub(crate) fn listed_findings(&self) -> impl Iterator<Item = &Arc<Finding>> {
+        self.findings().filter(|finding| finding.level <= Level::Information && !self.is_outdated(finding))
     }
 
     /// Whether a finding could not be replayed on the last build, because its test is not compiled.
@@ -465,6 +478,15 @@ impl Results {
     pub(crate) fn has_source_below(&self, folder: &Path) -> bool {
         let mut sources = self.compiled.iter().flat_map(|compiled| &compiled.build.sources);
         sources.any(|source| source.path.starts_with(folder))
+    }
+
+    /// Whether a file, or one that it imports, had an error in the last build.
+    pub(crate) fn does_not_compile(&self, path: &Path) -> bool {
+        self.compiled.as_deref().is_some_and(|Compiled { build, project, .. }| {
+            let name = project.relative(path);
+            let is_waiting = build.later.contains(&name) || build.pending.values().any(|files| files.contains(&name));
+            build.failed.contains(&name) && !is_waiting
+        })
     }
 
     /// Whether errors prevent all fuzzing of the project.

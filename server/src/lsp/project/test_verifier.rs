@@ -7,8 +7,7 @@ use bellwether_source::{
     compile::{Compiler, Timeouts, Toolchain, cache_folder},
     project::Project,
 };
-use bellwether_testgen::{GeneratedTest, RegressionError, TestFiles, Verified, VerifyError};
-use bellwether_world::input::Sequence;
+use bellwether_testgen::{GeneratedTest, RegressionError, Subject, TestFiles, Verified, VerifyError};
 use parking_lot::Mutex;
 use std::{collections::HashMap, path::PathBuf, sync::Arc};
 
@@ -18,47 +17,54 @@ pub(crate) struct TestVerifier {
     /// The folder that trust applies to.
     workspace: PathBuf,
     trusted: bool,
-    /// The findings that were shrunk for a test before the campaign had shrunk them.
-    shrunk: Mutex<HashMap<String, Arc<Finding>>>,
+    /// What the test of each finding is written from.
+    subjects: Mutex<HashMap<String, Arc<Subject>>>,
     /// The last drafts for each finding, without and with a fuzz test, and what they were made from. Clients ask for actions on every cursor move.
     drafts: Mutex<HashMap<(String, bool), Drafted>>,
     /// The last drafts and verdict for each finding. A client without `codeAction/resolve` asks on every cursor move.
     verdicts: Mutex<HashMap<String, (Vec<GeneratedTest>, Verdict)>>,
 }
 
-type Drafted = (Sequence, TestFiles, Result<Vec<GeneratedTest>, RegressionError>);
+type Drafted = (Arc<Subject>, TestFiles, Result<Vec<GeneratedTest>, RegressionError>);
 type Verdict = Result<(GeneratedTest, Verified), VerifyError>;
 
 impl TestVerifier {
     pub(crate) fn new(workspace: PathBuf, trusted: bool) -> Self {
-        Self { workspace, trusted, shrunk: Mutex::default(), drafts: Mutex::default(), verdicts: Mutex::default() }
+        Self { workspace, trusted, subjects: Mutex::default(), drafts: Mutex::default(), verdicts: Mutex::default() }
     }
 
-    /// The finding with its shrunk sequence.
-    pub(crate) fn shrunk(&self, finding: &Finding, project: &Project) -> Arc<Finding> {
-        if finding.shrunk {
-            return Arc::new(finding.clone());
-        }
-        let mut known = self.shrunk.lock();
-        known.entry(finding.id.clone()).or_insert_with(|| shrunk(finding, &project.config)).clone()
+    /// The edit of the nearest test for a finding, which is shrunk first if the campaign has not done that yet.
+    pub(crate) fn subject(&self, finding: &Finding, project: &Project) -> Arc<Subject> {
+        let find = || match finding.shrunk {
+            true => Subject::nearest(finding, project),
+            false => Subject::nearest(&shrunk(finding, &project.config), project),
+        };
+        self.subjects.lock().entry(finding.id.clone()).or_insert_with(|| Arc::new(find())).clone()
+    }
+
+    /// The same if it is known already, and otherwise the finding's own calls.
+    pub(crate) fn quick_subject(&self, finding: &Finding) -> Arc<Subject> {
+        let known = self.subjects.try_lock().and_then(|subjects| subjects.get(&finding.id).cloned());
+        known.unwrap_or_else(|| Arc::new(Subject::plain(finding)))
     }
 
     /// See [`TestFiles::drafts`].
     pub(crate) fn drafts(
         &self,
         files: &TestFiles,
-        finding: &Finding,
+        subject: &Arc<Subject>,
         project: &Project,
     ) -> Result<Vec<GeneratedTest>, RegressionError> {
+        let finding = &subject.finding;
         let key = (finding.id.clone(), files.adds_fuzz_test());
-        if let Some((calls, own, drafts)) = self.drafts.lock().get(&key)
-            && *calls == finding.sequence
+        if let Some((known, own, drafts)) = self.drafts.lock().get(&key)
+            && known.is_like(subject)
             && own == files
         {
             return drafts.clone();
         }
-        let drafts = files.drafts(finding, project);
-        self.drafts.lock().insert(key, (finding.sequence.clone(), files.clone(), drafts.clone()));
+        let drafts = files.drafts(subject, project);
+        self.drafts.lock().insert(key, (subject.clone(), files.clone(), drafts.clone()));
         drafts
     }
 
@@ -67,15 +73,15 @@ impl TestVerifier {
         &self,
         files: &TestFiles,
         drafts: Vec<GeneratedTest>,
-        finding: &Finding,
+        subject: &Subject,
         project: &Project,
     ) -> Verdict {
         let mut verdicts = self.verdicts.lock();
-        if let Some((_, verdict)) = verdicts.get(&finding.id).filter(|(known, _)| *known == drafts) {
+        if let Some((_, verdict)) = verdicts.get(&subject.finding.id).filter(|(known, _)| *known == drafts) {
             return verdict.clone();
         }
-        let verdict = files.verified(drafts.clone(), finding, project, &mut self.compiler(project));
-        verdicts.insert(finding.id.clone(), (drafts, verdict.clone()));
+        let verdict = files.verified(drafts.clone(), subject, project, &mut self.compiler(project));
+        verdicts.insert(subject.finding.id.clone(), (drafts, verdict.clone()));
         verdict
     }
 

@@ -1,7 +1,7 @@
-//! Quick fixes for a comment that is nearly an annotation, for a misspelt name in one, and for one that follows `@inheritdoc`.
+//! Quick fixes for a comment that is nearly an annotation, for a misspelt name or a missing `;` in one, and for one that follows `@inheritdoc`.
 
 use super::quick_fix::quick_fix;
-use crate::lsp::view::View;
+use crate::lsp::{annotation_errors, view::View};
 use bellwether_source::compile::AnnotationFix;
 use std::path::Path;
 use tower_lsp_server::ls_types::{CodeActionOrCommand, Range, TextEdit};
@@ -16,11 +16,10 @@ pub(super) fn actions(view: &View, path: &Path, range: Range) -> Vec<CodeActionO
     fixes.extend(AnnotationFix::of_inherited_documentation(&text));
     let mut actions = offered(view, path, range, &text, fixes);
     for build in view.projects.iter().filter_map(|project| Some(&project.compiled.as_ref()?.build)) {
-        let Some(id) = build.source_at(path) else { continue };
-        let text = &build.source(id).text;
-        let errors = build.annotation_errors().into_iter().filter(|((source, _), _)| *source == id);
-        let fixes = errors.filter_map(|((_, span), error)| AnnotationFix::of_error(text, span, &error));
-        actions.extend(offered(view, path, range, text, fixes.collect()));
+        for error in annotation_errors::of_file(build, &view.documents, path) {
+            let fix = AnnotationFix::of_error(&error.text, error.span, &error.message);
+            actions.extend(offered(view, path, range, &error.text, Vec::from_iter(fix)));
+        }
     }
     actions
 }

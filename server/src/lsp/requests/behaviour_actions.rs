@@ -32,7 +32,7 @@ use tower_lsp_server::ls_types::{
 /// The actions on the changes at a range. Tests are commands, so none is generated until it is chosen.
 pub(super) fn actions(view: &View, results: &Results, path: &Path, range: Range) -> Vec<CodeActionOrCommand> {
     let mut actions = deletions(view, results, path, range);
-    for shown in shown(results, &view.documents, path).iter().filter(|shown| shown.is_on(range)) {
+    for shown in shown(results, &view.documents, &view.facts, path).iter().filter(|shown| shown.is_on(range)) {
         let marked = shown.marked();
         for change in &marked {
             // With several warnings on a line, each action says which one it is for.

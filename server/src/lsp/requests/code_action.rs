@@ -4,7 +4,7 @@
 //! command.
 
 use super::{
-    annotation_actions, behaviour_actions, debug,
+    annotation_actions, behaviour_actions, debug, facts,
     ignore::{WrittenIgnore, ignore},
     mutant_actions,
     regression_test::{TestKind, WrittenTest, checked_test, preview_test},
@@ -45,7 +45,15 @@ pub(crate) fn code_actions(
     .then(|| show_run::actions(view, path, range));
     let may_debug = view.debug_command && capabilities.code_action_literals;
     let test = (may_debug && context.only.is_none()).then(|| Vec::from_iter(debug::test_action(view, path, range)));
-    let others = [test, suggestions, checks, runs].into_iter().flatten().reduce(|all, more| [all, more].concat());
+    let [kept, debugged] =
+        [(may_suggest, CodeActionKind::REFACTOR_REWRITE), (capabilities.code_action_literals, CodeActionKind::SOURCE)]
+            .map(|(is_possible, kind)| {
+                (is_possible && wants(context, &kind)).then(|| facts::actions(view, path, range, &kind))
+            });
+    let others = [test, suggestions, kept, checks, runs, debugged]
+        .into_iter()
+        .flatten()
+        .reduce(|all, more| [all, more].concat());
     if !(capabilities.code_action_literals || capabilities.actions_are_commands())
         || !wants(context, &CodeActionKind::QUICKFIX)
     {
@@ -58,6 +66,7 @@ pub(crate) fn code_actions(
             .any(|diagnostic| diagnostic.data.as_ref().and_then(|data| data.as_str()) == Some(&finding.id))
     };
     let mut actions = annotation_actions::actions(view, path, range);
+    actions.extend(may_suggest.then(|| super::written_test::action(view, path, range)).flatten());
     for results in &view.projects {
         if results.compiled.is_none() {
             continue;
@@ -70,6 +79,7 @@ pub(crate) fn code_actions(
             if here || is_requested(finding) {
                 let diagnostics = shown(view, results, finding);
                 actions.extend(slot_actions::right_constant(view, finding));
+                actions.extend(slot_actions::move_to_end(view, finding));
                 let mut undeployed = upgrade_actions::nothing_deployed(view, results, finding);
                 actions.extend(undeployed.take_if(|_| finding.proof.base == Some(BaseRevision::Assumed)));
                 actions.extend(generate_test(view, finding, &diagnostics));
@@ -155,6 +165,7 @@ fn generate_fuzz_test(
 /// A finding's diagnostic, unless the finding is grouped under a duplicate.
 fn shown(view: &View, results: &Results, finding: &Finding) -> Option<Vec<Diagnostic>> {
     let context = DiagnosticsContext {
+        facts: &view.facts,
         documents: &view.documents,
         capabilities: &view.capabilities,
         is_beside_hover: view.diagnostics_in_hover,

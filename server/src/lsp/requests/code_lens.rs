@@ -5,6 +5,7 @@ use crate::lsp::{
     client::command::{EXPLAIN, SHOW_FINDING},
     documents::Tracker,
     lenses::{self, Lens},
+    project::results::Results,
     view::View,
 };
 use serde_json::Value;
@@ -22,18 +23,13 @@ pub(crate) fn code_lenses(view: &View, path: &Path) -> Vec<CodeLens> {
         for lens in lenses::of_file(results, path) {
             let text = &lens.source.text;
             let tracker = || view.documents.tracker(path, text, results.text_on_disk(path));
-            placed.extend(place(
-                view,
-                trackers.entry(Arc::as_ptr(text)).or_insert_with(tracker),
-                lens,
-                results.is_calm(),
-            ));
+            placed.extend(place(view, results, trackers.entry(Arc::as_ptr(text)).or_insert_with(tracker), lens));
         }
     }
     placed
 }
 
-fn place(view: &View, tracker: &Tracker<'_>, lens: Lens<'_>, is_calm: bool) -> Option<CodeLens> {
+fn place(view: &View, results: &Results, tracker: &Tracker<'_>, lens: Lens<'_>) -> Option<CodeLens> {
     let range = tracker.locate(lens.span)?.range;
     let is_stale = lens.is_stale || tracker.locate(lens.subject).is_none_or(|subject| subject.edited);
     let (command, argument) = match lens.finding.filter(|_| view.capabilities.show_document) {
@@ -41,11 +37,7 @@ fn place(view: &View, tracker: &Tracker<'_>, lens: Lens<'_>, is_calm: bool) -> O
         None if is_stale => (EXPLAIN, STALE.to_owned()),
         None => (EXPLAIN, lens.explanation.replace('`', "")),
     };
-    let title = match (is_stale, is_calm) {
-        (true, true) => lenses::PENDING.to_owned(),
-        (true, false) => lenses::stale(&lens.title),
-        (false, _) => lens.title,
-    };
+    let title = if is_stale { lenses::stale_title(results, &lens.source.path, &lens.title) } else { lens.title };
     let command = Command { title, command: command.to_owned(), arguments: Some(vec![Value::String(argument)]) };
     Some(CodeLens { range, command: Some(command), data: None })
 }

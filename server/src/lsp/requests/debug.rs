@@ -17,6 +17,7 @@ pub(crate) const METHOD: &str = "bellwether/debugConfiguration";
 pub(crate) enum DebugParams {
     Finding(String),
     Test(String),
+    Fact(String),
 }
 
 pub(crate) fn configuration(view: &View, params: &DebugParams) -> Result<Value, String> {
@@ -24,6 +25,7 @@ pub(crate) fn configuration(view: &View, params: &DebugParams) -> Result<Value, 
         DebugParams::Finding(id) => {
             return finding::find(view, id).and_then(|(results, finding, _)| of_finding(results, finding));
         }
+        DebugParams::Fact(id) => return of_fact(view, id),
         DebugParams::Test(id) => id,
     };
     let found = view.projects.iter().find_map(|results| {
@@ -38,6 +40,16 @@ pub(crate) fn configuration(view: &View, params: &DebugParams) -> Result<Value, 
     if let Some((harness, sequence)) = test.first_run().filter(|_| !test.is_stale) {
         configuration["calls"] = sequence.to_json(&harness.calls);
     }
+    Ok(configuration)
+}
+
+fn of_fact(view: &View, id: &str) -> Result<Value, String> {
+    let (facts, index) = super::facts::find(view, id)?;
+    let (fact, root) = (&facts.facts[index], &facts.harness.build.root);
+    let results = view.projects.iter().find(|it| it.compiled.as_ref().is_some_and(|it| it.build.root == *root));
+    let name = format!("{}: {}", facts.function(), fact.topic.name());
+    let mut configuration = launch(results.ok_or("the project is closed")?, &name)?;
+    configuration["run"] = facts.run_to_json(fact.runs.first().ok_or("this fact has no run")?);
     Ok(configuration)
 }
 

@@ -3,7 +3,7 @@
 //! as events.
 
 use super::{
-    behaviour_actions, finding,
+    behaviour_actions, facts, finding,
     ignore::{WrittenIgnore, ignore},
     mutant_actions,
     regression_test::{TestKind, WrittenTest, draft_test, shown},
@@ -11,7 +11,10 @@ use super::{
 };
 use crate::lsp::{
     client::{
-        command::{EXPLAIN, IGNORE_CHANGE, PIN_BEHAVIOUR, SHOW_FINDING, SHOW_TEST, WRITE_IGNORE, WRITE_MUTANT_TEST},
+        command::{
+            EXPLAIN, FINISH_TEST, IGNORE_CHANGE, KEEP_FACT, PIN_BEHAVIOUR, PIN_FACT, SHOW_FINDING, SHOW_TEST,
+            WRITE_IGNORE, WRITE_MUTANT_TEST,
+        },
         outbox::Outgoing,
     },
     project::results::Results,
@@ -31,6 +34,9 @@ pub(crate) fn execute_command(view: &View, params: &ExecuteCommandParams) -> Res
         PIN_BEHAVIOUR => behaviour_actions::pin(view, &params.arguments),
         WRITE_MUTANT_TEST => mutant_actions::write_test(view, &params.arguments),
         IGNORE_CHANGE => behaviour_actions::accept(view, &params.arguments),
+        KEEP_FACT => facts::keep(view, &params.arguments),
+        PIN_FACT => facts::pin(view, &params.arguments),
+        FINISH_TEST => super::written_test::finish_command(view, &params.arguments),
         EXPLAIN => match &params.arguments[..] {
             [Value::String(text)] => Ok(Outgoing::Show(MessageType::INFO, text.clone())),
             _ => Err("the argument must be one text".to_owned()),

@@ -1,5 +1,5 @@
 //! `textDocument/inlayHint`: values at line ends. Each finding has its compared values on its own line. All other values are from one
-//! run: the one that the user has chosen, or with `inlayValues` the failing call of one finding.
+//! run: the one that the user has chosen, or with `inlayValues` the failing call of one finding. A new or edited function has its facts.
 
 use crate::lsp::{documents::TrackedRange, project::results::Results, view::View};
 use bellwether_finding::{Finding, LineValues};
@@ -16,6 +16,9 @@ pub(crate) fn inlay_hints(view: &View, path: &Path, range: Range) -> Vec<InlayHi
     match view.current_run().filter(|run| run.has_values_in(path)) {
         Some(run) => hints.add(&run.build, None, in_file(&run.values, &run.build, path)),
         None => view.projects.iter().for_each(|results| hints.add_findings(results)),
+    }
+    for (at, summary) in super::facts::summaries(view, path) {
+        hints.by_position.entry(at).or_insert_with(|| vec![summary]);
     }
     let wanted = hints.by_position.into_iter().filter(|(at, _)| (range.start.line..=range.end.line).contains(&at.line));
     wanted.map(|(at, values)| hint(at, &values)).collect()

@@ -114,6 +114,6 @@ pub(super) fn write_test(view: &View, arguments: &[Value]) -> Result<Outgoing, S
     let name = test.map_err(|why| format!("no test was written: {why}"))?;
     written.changes.sort_by_key(|change| !change.after.contains(&name));
     let WrittenTest { edit, uri, function } =
-        regression_test::written(view, &GeneratedTest { name, changes: written.changes })?;
+        regression_test::written(view, &GeneratedTest { name, changes: written.changes, ..GeneratedTest::default() })?;
     Ok(Outgoing::ApplyEdit(Box::new(edit), view.capabilities.show_document.then(|| shown(uri, function))))
 }

@@ -20,6 +20,7 @@ pub(crate) fn is_current(view: &View) -> bool {
 
 pub(crate) fn report(view: &View, path: Option<&Path>) -> DocumentDiagnosticReportResult {
     let context = DiagnosticsContext {
+        facts: &view.facts,
         documents: &view.documents,
         capabilities: &view.capabilities,
         is_beside_hover: view.diagnostics_in_hover,

@@ -2,11 +2,14 @@
 //! client writes the file.
 
 use super::{file_edits, test_check::TestCheck};
-use crate::lsp::{client::command::SHOW_TEST, project::build::Compiled, view::View};
+use crate::{
+    lsp::{client::command::SHOW_TEST, project::build::Compiled, view::View},
+    written_tests,
+};
 use bellwether_finding::Finding;
 use bellwether_source::project::Project;
 use bellwether_testgen::{
-    FileChange, GeneratedTest, RegressionError, RegressionTest, TestChange, TestFiles, Verified, VerifyError,
+    FileChange, GeneratedTest, RegressionError, RegressionTest, Subject, TestChange, TestFiles, Verified, VerifyError,
     host_path, regression_path,
 };
 use ropey::Rope;
@@ -92,37 +95,54 @@ pub(super) fn verified(
     }
     log_not_run(&test.name, &verify(&test, before.as_deref()).map_err(|error| error.to_string())?);
     let after = test.change.apply(before.as_deref().unwrap_or_default());
-    written(view, &GeneratedTest { name: test.name, changes: vec![FileChange { path: test.path, before, after }] })
+    written(
+        view,
+        &GeneratedTest {
+            name: test.name,
+            changes: vec![FileChange { path: test.path, before, after }],
+            ..GeneratedTest::default()
+        },
+    )
 }
 
 /// The edit that writes the test of finding `id` from its shrunk sequence, and its check, which is still to run.
 pub(super) fn draft_test(view: &View, id: &str, kind: TestKind) -> Result<(WrittenTest, TestCheck), String> {
     let (results, finding, project) = super::finding::find(view, id)?;
     let compiled = results.compiled.clone().ok_or(NOT_COMPILED)?;
-    let finding = compiled.verifier.shrunk(finding, project);
-    draft(view, compiled, &finding, project, kind)
+    let subject = compiled.verifier.subject(finding, project);
+    draft(view, compiled, subject, project, kind)
 }
 
 /// Like `draft_test`, but from the sequence so far. It shows quickly whether a test can be written, and where.
 pub(super) fn preview_test(view: &View, id: &str, kind: TestKind) -> Result<WrittenTest, String> {
     let (results, finding, project) = super::finding::find(view, id)?;
-    Ok(draft(view, results.compiled.clone().ok_or(NOT_COMPILED)?, finding, project, kind)?.0)
+    let compiled = results.compiled.clone().ok_or(NOT_COMPILED)?;
+    let subject = compiled.verifier.quick_subject(finding);
+    Ok(draft(view, compiled, subject, project, kind)?.0)
 }
 
 fn draft(
     view: &View,
     compiled: Arc<Compiled>,
-    finding: &Finding,
+    subject: Arc<Subject>,
     project: &Project,
     kind: TestKind,
 ) -> Result<(WrittenTest, TestCheck), String> {
-    let (path, files) = files(view, finding, project)?;
+    let mut earlier =
+        written_tests::WrittenTest::all(project).into_iter().filter(|test| test.finding == subject.finding.id);
+    let is_there = |test: &written_tests::WrittenTest| {
+        read(view, &test.path, project).is_ok_and(|text| text.is_some_and(|text| test.is_in(&text)))
+    };
+    if let Some(test) = earlier.find(is_there).filter(|_| kind == TestKind::Fixed) {
+        return Err(exists_already(&test.name, &test.path, project));
+    }
+    let (path, files) = files(view, &subject.finding, project)?;
     let files = if kind == TestKind::WithFuzzTest { files.with_fuzz_test() } else { files };
-    let drafts = compiled.verifier.drafts(&files, finding, project).map_err(|error| error.to_string())?;
+    let drafts = compiled.verifier.drafts(&files, &subject, project).map_err(|error| error.to_string())?;
     if drafts[0].changes.is_empty() {
         return Err(exists_already(&drafts[0].name, &path, project));
     }
-    Ok((written(view, &drafts[0])?, TestCheck { compiled, finding: finding.clone(), files, drafts }))
+    Ok((written(view, &drafts[0])?, TestCheck { compiled, subject, files, drafts }))
 }
 
 /// The edit for a test that was compiled and run, for a client that does not say when it applies an edit.
@@ -149,7 +169,7 @@ pub(crate) fn resolve(view: &View, action: CodeAction) -> Result<(CodeAction, Op
     Ok((CodeAction { command, edit: Some(written.edit), ..action }, Some(check)))
 }
 
-pub(super) fn written(view: &View, GeneratedTest { name, changes }: &GeneratedTest) -> Result<WrittenTest, String> {
+pub(super) fn written(view: &View, GeneratedTest { name, changes, .. }: &GeneratedTest) -> Result<WrittenTest, String> {
     let FileChange { path, after, .. } = &changes[0];
     let at = after.find(&format!(" {name}(")).map_or(0, |at| at + 1);
     let function = view.documents.encoding.range(&Rope::from_str(after), at..at + name.len());

@@ -6,7 +6,7 @@ use crate::lsp::{
     project::results::Results,
     view::View,
 };
-use bellwether_finding::{TracedRun, summarise};
+use bellwether_finding::{TracedRun, example_through, summarise};
 use bellwether_fuzzer::BlockState;
 use bellwether_trace::{DebugBuild, Replay};
 use serde::Deserialize;
@@ -51,29 +51,29 @@ pub(crate) fn find(view: &View, arguments: &[Value]) -> Result<(ChosenRun, Strin
     let findings =
         results.findings().filter(|finding| finding.passed.iter().any(|it| is_through(it, &finding.harness.build)));
     let findings = findings.map(|finding| (finding.harness.clone(), finding.sequence.clone()));
-    for (harness, sequence) in findings.chain(results.survey().runs_through(&path, line)) {
-        let run = TracedRun::of(Replay::new(&harness, &sequence), 0);
-        let Some(chosen) = through_line(&run, &path, line) else { continue };
-        let calls = summarise(&harness, &sequence).calls(" → ");
+    let others = results.survey().runs_through(&path, line);
+    for (harness, sequence) in findings.chain(others) {
+        let Some(plain) = through_line(Replay::new(&harness, &sequence), &path, line) else { continue };
         let mut compiler = compiled.verifier.compiler(&compiled.project);
-        return Ok(match DebugBuild::of(&harness, &sequence, &compiled.project, &mut compiler) {
-            Ok(None) => (chosen, format!("Bellwether: these values are from {calls}")),
-            Ok(Some(debug_build)) => {
-                let run = TracedRun::of(Replay { debug_build: Some(&debug_build), ..run.replay }, 0);
-                (
-                    through_line(&run, &path, line).unwrap_or(chosen),
-                    format!("Bellwether: these values are from {calls}"),
-                )
-            }
-            Err(why) => {
-                (chosen, format!("Bellwether: these values are from {calls}. Locals are left out, since {why}."))
-            }
-        });
+        let debug_build = DebugBuild::of(&harness, &sequence, &compiled.project, &mut compiler);
+        let replay = Replay {
+            debug_build: debug_build.as_ref().ok().and_then(Option::as_ref),
+            ..Replay::new(&harness, &sequence)
+        };
+        let example = example_through(replay, &path, line);
+        let (chosen, shown) = match through_line(Replay { sequence: &example, ..replay }, &path, line) {
+            Some(chosen) => (chosen, &example),
+            None => (plain, &sequence),
+        };
+        let note = debug_build.err().map(|why| format!(". Locals are left out, since {why}.")).unwrap_or_default();
+        let calls = summarise(&harness, shown).calls(" → ");
+        return Ok((chosen, format!("Bellwether: these values are from {calls}{note}")));
     }
     Err("the calls that reached this line are no longer in the corpus; try again after more fuzzing".to_owned())
 }
 
-fn through_line(run: &TracedRun<'_>, path: &Path, line: u32) -> Option<ChosenRun> {
+fn through_line(replay: Replay<'_>, path: &Path, line: u32) -> Option<ChosenRun> {
+    let run = TracedRun::of(replay, 0);
     let end = run.end_of_run_through(run.trace.build.source_at(path)?, line)?;
     Some(ChosenRun { build: run.trace.build.clone(), values: run.line_values(end) })
 }

@@ -1,4 +1,4 @@
-//! The quick fix for a slot constant that does not match its ERC-7201 id.
+//! The quick fixes for a slot constant that does not match its ERC-7201 id, and for a variable that shifts stored ones.
 
 use super::quick_fix::quick_fix;
 use crate::lsp::view::View;
@@ -15,4 +15,14 @@ pub(super) fn right_constant(view: &View, finding: &Finding) -> Option<CodeActio
     let text = &finding.harness.build.source(finding.violation.place.source).text;
     let range = view.documents.tracker(&finding.path, text, None).locate(value)?.unedited()?;
     quick_fix(view, &finding.path, "Use the slot of the namespace's id".to_owned(), vec![TextEdit::new(range, literal)])
+}
+
+/// `None` for another finding, and if one of the lines was edited since.
+pub(super) fn move_to_end(view: &View, finding: &Finding) -> Option<CodeActionOrCommand> {
+    let insertion = finding.proof.layout()?.insertion.as_ref().filter(|_| view.capabilities.code_action_literals)?;
+    let source = finding.harness.build.source(insertion.source);
+    let tracker = view.documents.tracker(&source.path, &source.text, None);
+    let edits =
+        insertion.edits.iter().map(|(span, new)| Some(TextEdit::new(tracker.locate(*span)?.unedited()?, new.clone())));
+    quick_fix(view, &source.path, format!("Move {} to the end", insertion.name), edits.collect::<Option<_>>()?)
 }

@@ -2,16 +2,18 @@
 //! replaces it, or it is removed. A file that the user has changed since is left alone.
 
 use super::file_edits;
-use crate::lsp::{client::outbox::Outgoing, project::build::Compiled, view::View};
-use bellwether_finding::Finding;
-use bellwether_testgen::{FileChange, GeneratedTest, TestFiles, Verified, VerifyError};
+use crate::{
+    lsp::{client::outbox::Outgoing, project::build::Compiled, view::View},
+    written_tests::WrittenTest,
+};
+use bellwether_testgen::{FileChange, GeneratedTest, Subject, TestFiles, Verified, VerifyError};
 use std::sync::Arc;
 use tower_lsp_server::ls_types::MessageType;
 
 /// The drafts of a test, of which the client has the first.
 pub(crate) struct TestCheck {
     pub(super) compiled: Arc<Compiled>,
-    pub(super) finding: Finding,
+    pub(super) subject: Arc<Subject>,
     pub(super) files: TestFiles,
     pub(super) drafts: Vec<GeneratedTest>,
 }
@@ -20,13 +22,23 @@ pub(crate) struct TestCheck {
 pub(crate) struct CheckedTest {
     written: GeneratedTest,
     verdict: Result<(GeneratedTest, Verified), VerifyError>,
+    /// The test that works.
+    pub(crate) record: Option<WrittenTest>,
+    /// Why it is no edit of another test.
+    note: Option<String>,
 }
 
 impl TestCheck {
     /// Compiles and runs the drafts in turn, which takes as long as solc does.
     pub(crate) fn run(self) -> CheckedTest {
         let (Compiled { verifier, project, .. }, written) = (&*self.compiled, self.drafts[0].clone());
-        CheckedTest { written, verdict: verifier.verify(&self.files, self.drafts, &self.finding, project) }
+        let verdict = verifier.verify(&self.files, self.drafts, &self.subject, project);
+        let record = verdict.as_ref().ok().map(|(test, _)| {
+            WrittenTest::new(&self.subject.finding, test.changes[0].path.clone(), &test.name, &test.changes[0].after)
+        });
+        record.iter().for_each(|record| record.store(project));
+        let note = verdict.as_ref().ok().and_then(|(test, _)| self.subject.note(test.is_edit));
+        CheckedTest { written, verdict, record, note }
     }
 }
 
@@ -55,7 +67,10 @@ impl CheckedTest {
             Ok((test, _)) if *test == self.written => {
                 return vec![Outgoing::Log(
                     MessageType::INFO,
-                    format!("{name} compiles, and fails because of the finding"),
+                    format!(
+                        "{name} compiles, and fails because of the finding{}",
+                        self.note.as_ref().map(|note| format!("; {note}")).unwrap_or_default()
+                    ),
                 )];
             }
             Ok((test, _)) => (

@@ -77,8 +77,6 @@ proptest! {
         choices in proptest::collection::vec(any::<Index>(), 5),
     ) {
         let repository = with_breaks(&breaks);
-        // With `TOLL_SUM`, `put` raises a value that a restricted function raises too, which is a finding of its own.
-        repository.write("bellwether.toml", "[oracles]\naccess-control = 'off'\n");
         let mut open = BTreeSet::from_iter(breaks.iter().map(|(.., name)| format!("{FILE}:{name}")));
         for choice in &choices[..breaks.len()] {
             let (code, output) = check(&repository, "");
@@ -145,8 +143,9 @@ fn an_acceptance_lapses_once_the_base_has_it() {
 
 #[test]
 fn a_function_that_always_reverts_is_accepted_apart_from_one_that_sometimes_does() {
-    let repository = with_breaks(&[("require(!closed);", "require(!closed && amount != 1);", "")]);
-    // No check has run, so `accept` runs one.
+    let repository = Repository::of(&[(FILE, DEPOT), ("bellwether.toml", "workers = 1\nseed = 1\n")]);
+    repository.edit(FILE, "require(!closed);", "require(!closed && amount != 1);");
+    // No check has run, so `accept` runs one, with the project's settings.
     assert_says(accept(&repository, &format!("{FILE}:21"), "not one"), 0, &["Accepted take/now-reverts"]);
     repository.edit(FILE, "amount != 1", "cap != cap");
     let (code, output) = check(&repository, "");

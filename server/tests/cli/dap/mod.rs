@@ -1,6 +1,7 @@
 //! `bellwether dap`, and the causes that a report gives.
 
 pub(crate) mod adapter;
+mod watches;
 
 use crate::{client::project::Project, support::executable};
 use adapter::Adapter;
@@ -160,7 +161,7 @@ contract Dues {
     expect![[r#"
         8: Dues.credit(1030)
         5: Dues.pay(true)
-        0: 2. owner: pay(true) → ok  (Dues.sol:4)
+        0: 2. alice: pay(true) → ok  (Dues.sol:4)
     "#]]
     .assert_eq(&call_stack(&mut adapter));
     assert_eq!(adapter.evaluate("paid").as_deref(), Ok("0"));
@@ -259,7 +260,7 @@ fn a_bad_launch_gets_an_error_and_may_be_repeated() {
         [json!({}), json!({ "test": "test_order" }), json!({ "test": "ShopTest.missing" }), json!({ "finding": 7 })];
     let errors = configurations.map(|configuration| adapter.try_request("launch", configuration).unwrap_err());
     expect![[r#"
-        the launch configuration needs either `finding` or `test`
+        the launch configuration needs either `finding` or `test`, or the `run` of a fact
         `test` must read `Contract.test_name`
         ShopTest has no test `missing`
         `finding` is invalid: field `oracle` is missing or malformed; was the file written by `bellwether fuzz --findings`?"#]].assert_eq(&errors.join("\n"));
@@ -284,7 +285,7 @@ contract Lockers {
 }
 ";
     let report = run(&Project::files(&[("Lockers.sol", LOCKERS)]), "fuzz --seed=1 --workers=1 --executions=3000");
-    for part in ["no setup can help", "Lockers.sol:12: it calls address(0)", "became address(0) at Lockers.sol:8"] {
+    for part in ["no setup can help", "Lockers.sol:12: it calls address(0)", "address(0) at Lockers.sol:8"] {
         assert!(report.contains(part), "no {part}: {report}");
     }
 }
@@ -397,4 +398,17 @@ contract Single {
         ];
         assert_eq!(Vec::from_iter(writes.map(str::trim)), expected, "{report}");
     }
+}
+
+#[test]
+fn a_run_stops_after_the_last_statement_of_a_function() {
+    let project = shop("");
+    let mut adapter = start(&project);
+    adapter.launch(json!({ "test": "ShopTest.test_order" }));
+    adapter.set_breakpoints(&project.path("test/Shop.t.sol"), json!([{ "line": 19 }]));
+    adapter.go("reverseContinue");
+    assert_eq!(adapter.evaluate("owed[msg.sender]").as_deref(), Ok("0"));
+    adapter.go("next");
+    assert_eq!(adapter.frames()[0]["line"], 20);
+    assert_eq!(adapter.evaluate("owed[msg.sender]").as_deref(), Ok("54  (written at test/Shop.t.sol:19)"));
 }

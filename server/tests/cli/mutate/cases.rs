@@ -115,7 +115,7 @@ library Window {
     {
         assert!(bank.contains(code), "{code}: {bank}");
     }
-    assert!(bank.contains("bank = new Bank();") && !bank.contains("is BankTest") && !bank.contains("unused"), "{bank}");
+    assert!(bank.contains("is BankTest") && !bank.contains("unused"), "{bank}");
     assert!(window.contains("Window.isLetter(Window.over(") && !window.contains("View memory"), "{window}");
 }
 

@@ -122,7 +122,7 @@ fn each_operator_of_a_long_chain_is_changed_alone() {
         let report = report(&project(&source, &test), &["--executions=0"]);
         let of_chain = mutants(&report).filter(|mutant| mutant["mutatorName"] == "condition");
         let mut killed =
-            Vec::from_iter(of_chain.map(|it| (it["location"]["start"]["line"].as_u64(), it["status"] == "Killed")));
+            Vec::from_iter(of_chain.map(|it| (it["location"]["end"]["line"].as_u64(), it["status"] == "Killed")));
         killed.sort_unstable();
         let expected = Vec::from_iter((1..LENGTH).map(|at| changes_result(&operands, is_and, at)));
         assert_eq!(Vec::from_iter(killed.into_iter().map(|(_, is_killed)| is_killed)), expected, "{operator}");

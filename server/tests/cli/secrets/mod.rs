@@ -53,7 +53,7 @@ fn reports_and_stored_files_are_masked_and_still_replay() {
         let id = finding["id"].as_str().unwrap();
         assert_has(&run(&format!("replay -v {id}"), 0), &["still fails"]);
     }
-    for (function, reader) in [("open(uint256)", "vm.envUint(\"DEPLOYER\")"), ("sign(uint256)", "vm.deriveKey(")] {
+    for (function, reader) in [("open(uint256)", ".envUint(\"DEPLOYER\")"), ("sign(uint256)", ".deriveKey(")] {
         run(&format!("test {} --out test/Found.t.sol", finding(&report, function)["id"].as_str().unwrap()), 0);
         assert_has(&fs::read_to_string(planted.path("test/Found.t.sol")).unwrap(), &[reader]);
     }

@@ -118,7 +118,7 @@ fn spellings() -> BTreeSet<String> {
     let mut words = [&keys[..], &derived].concat();
     let mut texts = Vec::from_iter(words.iter().flat_map(|key| [key.to_string(), format!("{key:064x}")]));
     for text in [WORDS, SERVICE, &format!("Bearer {SERVICE}")] {
-        words.extend(text.as_bytes().chunks_exact(32).map(U256::from_be_slice));
+        words.extend(bellwether_evm::abi_words(text.as_bytes()));
     }
     texts.extend([WORDS, SERVICE].map(str::to_owned));
     texts.extend(Vec::from_iter(texts.iter().map(hex::encode)));
@@ -126,7 +126,7 @@ fn spellings() -> BTreeSet<String> {
 
     let mut spellings = BTreeSet::new();
     for text in texts {
-        let parts = text.as_bytes().chunks_exact(PART);
+        let parts = text.as_bytes().as_chunks::<PART>().0.iter();
         spellings.extend(parts.map(|part| String::from_utf8_lossy(part).to_ascii_lowercase()));
     }
     for word in words {

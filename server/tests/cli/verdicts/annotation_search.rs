@@ -64,7 +64,7 @@ fn a_steady_counter_is_driven_to_its_limit_and_shown_as_a_loop() {
     check_regression_tests(&project);
 }
 
-/// Each finding's test has a loop, fails under forge, and passes after the fix.
+/// Each finding's test has a loop, fails under forge, and passes once it is finished after the fix.
 #[cfg(unix)]
 fn check_regression_tests(project: &Project) {
     use crate::{client::project::newest_compiler, support::forge};
@@ -87,6 +87,8 @@ fn check_regression_tests(project: &Project) {
         red.output
     );
     project.write("src/A.sol", &fs::read_to_string(project.path("src/A.sol")).unwrap().replace("BUG = 1", "BUG = 0"));
+    let finished = crate::support::executable().args(["test", "found"]).current_dir(project.root()).output().unwrap();
+    assert!(finished.status.success(), "{finished:?}");
     let green = run();
     assert_eq!(green.passed.len(), COUNTERS.len(), "{}", green.output);
 }

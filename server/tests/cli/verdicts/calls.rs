@@ -68,7 +68,7 @@ fn a_frame_that_is_rolled_back_does_not_count() {
     for settings in PIPELINES {
         let report = fuzz(settings, source, "");
         for name in ["draw", "inner", "outer"] {
-            assert_eq!(named(&report["functions"], name)["summary"], "every call reverted", "{name}, {settings}");
+            assert_eq!(named(&report["functions"], name)["summary"], "not reached", "{name}, {settings}");
         }
         assert_eq!(named(&report["functions"], "picky")["summary"], "no findings");
         assert_eq!(report["annotations"][0]["checks"], 0);
@@ -86,7 +86,7 @@ fn a_revert_that_a_test_expects_or_a_handler_catches_does_not_count() {
         contract ATest {{ A a; function setUp() public {{ a = new A(); new Handler(a); }} {members} }}")
     };
     let caught = fuzz("", source, &suite("function invariant_any() public {}"));
-    assert_eq!(named(&caught["functions"], "draw")["summary"], "every call reverted");
+    assert_eq!(named(&caught["functions"], "draw")["summary"], "not reached");
     let tests = "function test_one() public { a.set(1); }
         function test_zero() public { Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).expectRevert(); a.set(0); }";
     assert_eq!(named(&fuzz("", source, &suite(tests))["functions"], "set")["summary"], "1 test");
@@ -108,8 +108,8 @@ fn the_copies_of_a_modifier_share_their_branches() {
 #[ignore = "a long search"]
 fn each_variable_and_packed_member_must_change() {
     let source = "
-        /// #invariant gauge.filled == poured; => vacuous: no call has changed `gauge.filled`, `poured`
-        /// #invariant gauge.spare == 0; => vacuous: no call has changed the state that it reads
+        /// #invariant gauge.filled == poured; => not reached: no call has changed `gauge.filled`, `poured`
+        /// #invariant gauge.spare == 0; => not reached: no call has changed the state that it reads
         /// #invariant gauge.spare <= gauge.ceiling; => holds
         /// #invariant poured <= gauge.ceiling; => partly checked: no call has changed `poured`
         /// #invariant sum(tanks.filled) <= sum(tanks.ceiling); => partly checked: no call has changed `tanks[…].filled`

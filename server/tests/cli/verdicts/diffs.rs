@@ -87,7 +87,7 @@ fn a_condition_can_change_while_its_line_does_not() {
         "contract A { uint n;
         modifier rare(uint x) { require(roll(x) != 7); _; }
         modifier above(uint x, uint least) { require(roll(x) > least); _; }
-        function a(uint x) external «rare(x)¦» { n = 1; } // line 2 of the baseline always had
+        function a(uint x) external «rare(x)¦» { n = 1; } // line 2 of the base always had
         function b(uint x) external «¦rare(x)» { n = 2; } // line 2 always had
         function c(uint x) external above(x, 1e30«¦ + 1») { n = 3; } // line 3 BOUNDARY
         }",
@@ -156,7 +156,7 @@ fn optimized_code_gets_the_same_verdicts() {
         function b(uint x) external { if (x < 3) n = xs[x]«¦ + 0»; } // no difference
         function c(uint x, uint y) external { n = x «<¦<=» y ? x : y; } // no difference
         modifier rare(uint x) { require(roll(x) != 7); _; }
-        function d(uint x) external «rare(x)¦» { n = 1; } // line 5 of the baseline always had
+        function d(uint x) external «rare(x)¦» { n = 1; } // line 5 of the base always had
         }";
     let repository = edited(source);
     repository.write("p/foundry.toml", "[profile.default]\noptimizer = true");
@@ -210,7 +210,7 @@ fn a_base_that_does_not_compile_is_inconclusive() {
     for (other, expected) in [("= 0;", 2), ("= 0; // A comment.", 2), ("= 1 - 1;", 0)] {
         repository.write("p/src/Gate.sol", &SOURCE.replace("= 0;", other));
         let (code, text) = diff(&repository, "--executions=2000");
-        let words = ["src/A.sol does not compile in the baseline (", "--base", "Inconclusive", "Not checked: 1 edit."];
+        let words = ["src/A.sol does not compile in the base (", "--base", "Inconclusive", "Not checked: 1 edit."];
         assert!(code == expected && words.iter().all(|it| text.contains(it)), "{code}: {text}");
     }
 }
@@ -220,7 +220,7 @@ fn a_base_that_does_not_deploy_is_inconclusive() {
     check(
         "contract A { uint n;
         constructor() { require(n == «1¦0»); } // now succeeds
-        function a() external { n = «1¦2»; } // not compared: A cannot be deployed on the baseline
+        function a() external { n = «1¦2»; } // not compared: A cannot be deployed on the base
         }",
     );
 }

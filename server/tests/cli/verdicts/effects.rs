@@ -62,7 +62,7 @@ fn an_assertion_that_no_call_evaluates_is_named() {
         ))
     };
     let unreached = with("x < 9");
-    assert!(unreached.contains("assertion not reached: src/A.sol:2: no call has evaluated it"), "{unreached}");
+    assert!(unreached.contains("src/A.sol:2: not reached: no call has evaluated it"), "{unreached}");
     let intended = with("false");
     assert!(intended.contains("no findings"), "{intended}");
 }

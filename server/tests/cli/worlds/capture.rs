@@ -41,7 +41,7 @@ fn hardhat_2_with_ethers_is_recorded_without_keys_and_without_a_diff_the_second_
 }
 
 #[test]
-#[ignore = "needs Hardhat, and Node 22 or micromamba"]
+#[ignore = "needs Hardhat"]
 fn hardhat_3_with_viem_is_recorded_although_the_script_overwrites_node_options() {
     let hardhat = Hardhat::three();
     hardhat.record("npm test");

@@ -42,7 +42,7 @@ const ERASABLE: &str = "bool isShared; mapping(address => uint) held;
     function erase(address from) external {
         require(isShared || from == msg.sender); /*fix require(from == msg.sender); */
         held[from] = 0; }";
-const SPOILED: &str = "anyone can spoil another user's withdrawal";
+const SPOILED: &str = "anyone can lower another user's payout";
 
 #[test]
 fn a_second_instance_of_a_setup_or_a_test_is_judged() {

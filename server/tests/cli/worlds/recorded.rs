@@ -183,7 +183,7 @@ fn the_signature_of_a_test_stays_valid_if_a_factory_chooses_another_address() {
     let red = forge();
     assert!(matches!(&red.failed[..], [(_, reason)] if reason.contains("assert")), "{}", red.output);
     // The metadata of every contract in the file changes with it.
-    fs::write(project.path(FILE), SOURCE.replace("assert(amount", "require(amount")).unwrap();
+    fs::write(project.path(FILE), SOURCE.replace("assert(amount", "assert(true || amount")).unwrap();
     let green = forge();
     assert_eq!((green.passed.len(), green.failed.len()), (1, 0), "{}", green.output);
 }

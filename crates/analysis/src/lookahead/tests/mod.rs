@@ -67,7 +67,7 @@ struct Deployed {
 const SENDER: Address = address!("0x00000000000000000000000000000000000a11ce");
 
 fn bytecode(code: Vec<u8>) -> Bytecode {
-    Bytecode { code: code.into(), links: Vec::new(), map: Vec::new() }
+    Bytecode { code: code.into(), ..Bytecode::default() }
 }
 
 fn contract(name: &str, runtime: Vec<u8>) -> Arc<Contract> {
@@ -102,6 +102,7 @@ impl Deployed {
             value: U256::ZERO,
             moment,
             gas_limit: None,
+            is_batched: false,
             scripted: None,
         };
         let outcome = executor.execute(&Snapshot::empty(moment), &call);
@@ -124,6 +125,7 @@ impl Deployed {
             value: U256::ZERO,
             moment: self.state.moment(),
             gas_limit: None,
+            is_batched: false,
             scripted: None,
         };
         self.executor.execute(&self.state, &call)

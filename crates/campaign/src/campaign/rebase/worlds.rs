@@ -36,7 +36,7 @@ impl Rebase<'_> {
         suites.extend(self.suites_beside(&suites).into_iter().filter(is_written));
         let products = self.build.products(self.config);
         let mut wanted = self.options.contracts_of(self.build);
-        wanted.retain(|id| is_product(self.build, &products, *id));
+        wanted.retain(|id| is_product(self.build, &products, *id) || self.build.is_test_heir(*id));
         let subclasses = suite_choice::deployed_subclasses(self.build, &products, &suites, &wanted);
         let further = BTreeSet::from_iter(subclasses.values().copied().filter(|id| !wanted.contains(id)));
         wanted.extend(further);

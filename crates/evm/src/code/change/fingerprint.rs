@@ -434,7 +434,8 @@ mod tests {
     fn contents(code: &[u8]) -> Vec<u64> {
         let element =
             SourceElement { source: None, span: Span::default(), jump: bellwether_source::compile::Jump::Regular };
-        let runtime = Bytecode { code: code.to_vec().into(), links: Vec::new(), map: vec![element; code.len()] };
+        let runtime =
+            Bytecode { code: code.to_vec().into(), links: Vec::new(), map: code.iter().map(|_| element).collect() };
         let contract = Contract {
             name: "A".to_owned(),
             source: bellwether_source::compile::SourceId(0),

@@ -19,19 +19,7 @@ pub struct Layout {
 impl Layout {
     /// Adds a namespace that is one word, named by the constant that holds its slot.
     pub(in crate::code) fn add_word(&mut self, name: &str, slot: U256, declaration: Option<SourceRange>) {
-        let begin: U512 = U512::from(slot) << 5;
-        let word = Field {
-            name: name.to_owned(),
-            ty: Type::Value("bytes32".to_owned(), 32),
-            type_name: "bytes32".to_owned(),
-            begin,
-            end: begin + U512::from(32),
-            renamed_from: None,
-            retyped_from: None,
-            declaration,
-            is_unused: false,
-        };
-        self.namespaces.insert(name.to_owned(), vec![word]);
+        self.namespaces.insert(name.to_owned(), vec![Field::word(name, slot, declaration)]);
     }
 }
 
@@ -59,6 +47,22 @@ pub struct Field {
 }
 
 impl Field {
+    /// A whole slot, named by the constant that holds its number.
+    pub(in crate::code) fn word(name: &str, slot: U256, declaration: Option<SourceRange>) -> Self {
+        let begin: U512 = U512::from(slot) << 5;
+        Self {
+            name: name.to_owned(),
+            ty: Type::Value("bytes32".to_owned(), 32),
+            type_name: "bytes32".to_owned(),
+            begin,
+            end: begin + U512::from(32),
+            renamed_from: None,
+            retyped_from: None,
+            declaration,
+            is_unused: false,
+        }
+    }
+
     /// Whether it reserves storage for later versions.
     pub fn is_gap(&self) -> bool {
         matches!(self.ty, Type::Array(..)) && (self.is_unused || is_gap(&self.name, &self.type_name))

@@ -13,14 +13,19 @@ impl Checker {
             outer.iter().rev().skip_while(|it| it.account == call.account).any(|it| it.account == call.account);
         let Evaluation { must_revert, operands, is_wide, has_called_stand_in, .. } = evaluation;
         let must_revert = must_revert.filter(|_| !has_called_stand_in);
+        if must_revert == Some(false) && !is_reentrant && !is_mocked {
+            self.must_succeed_for = Some(call.caller);
+        }
         call.expected.push(Expectation { hook, must_revert, operands, is_wide, is_excused: is_reentrant || is_mocked });
     }
 
     /// Called when a call to `account` has ended. A function may revert if its own caller rejects a call, or on the
-    /// made-up answer of a stand-in.
+    /// made-up answer of that caller or of a stand-in.
     pub(super) fn excuse(&mut self, account: Address, has_failed: bool) {
         for call in self.calls.iter_mut().filter(|call| !call.expected.is_empty() && call.account != account) {
-            if has_failed && call.caller == account || self.stand_ins.contains(&account) {
+            if call.caller == account && (has_failed || self.attackers.contains(&account))
+                || self.stand_ins.contains(&account)
+            {
                 call.expected.iter_mut().for_each(|it| it.is_excused = true);
             }
         }

@@ -1,7 +1,7 @@
 //! Suspends and resumes call frames to evaluate annotations. Contract-level annotations are compiled into *entries*:
 //! external functions that run in the frame of each state-changing call, before the call starts and after it returns.
 
-use super::fork::Running;
+use super::{fork::Running, history};
 use crate::{
     code::{PANIC_SELECTOR, Stage},
     evm::{
@@ -92,14 +92,18 @@ impl Steering<'_, '_> {
         self.start_entry();
     }
 
-    fn resume(&mut self, action: InterpreterAction) -> Option<InterpreterAction> {
+    fn resume(&mut self, mut action: InterpreterAction) -> Option<InterpreterAction> {
         if let Some(hook) = self.checker.request.take() {
             self.start_evaluation(hook);
             return None;
         }
-        if let InterpreterAction::NewFrame(FrameInput::Call(call)) = &action {
+        if let InterpreterAction::NewFrame(FrameInput::Call(call)) = &mut action {
+            self.checker.redirect(call);
             let mut made_up = self.checker.stand_ins.iter().chain(&self.checker.attackers);
-            self.checker.evaluation.has_called_stand_in |= made_up.any(|account| *account == call.target_address);
+            // A payment to an account asks it nothing.
+            let is_payment = self.checker.evaluation.pretence.is_some() && call.input.is_empty();
+            self.checker.evaluation.has_called_stand_in |=
+                !is_payment && made_up.any(|account| *account == call.target_address);
         }
         let InterpreterAction::Return(result) = &action else { return Some(action) };
         let depth = self.frame.depth;
@@ -136,20 +140,34 @@ impl Steering<'_, '_> {
 
     fn leave(&mut self, action: InterpreterAction) -> InterpreterAction {
         let has_failed = !action.instruction_result().is_some_and(InstructionResult::is_ok);
-        if let InterpreterAction::Return(result) = &action && !self.call().expected.is_empty() && !self.call().is_discarded
-            // Too little gas and a static context are the caller's choice.
-            && !matches!(error_of(result), Some(EvaluationError::OutOfGas | EvaluationError::ChangesState))
+        if let InterpreterAction::Return(result) = &action
+            && !self.call().is_discarded
         {
+            let error = error_of(result);
+            let lacks_gas = error == Some(EvaluationError::OutOfGas);
+            // Less gas than the chain allows, and a static context, are the caller's choice.
+            let (sender, gas) = (self.machine.tx.caller, self.machine.tx.gas_limit);
+            let has_all_gas = gas == self.checker.gas_cap && self.call().caller == sender;
             for expectation in std::mem::take(&mut self.call().expected) {
-                self.record(expectation.hook, expectation.judge(has_failed), has_failed);
+                let must_succeed = expectation.must_revert == Some(false) && !expectation.is_excused;
+                self.checker.has_lacked_gas |= lacks_gas && must_succeed;
+
+                if error != Some(EvaluationError::ChangesState) && (!lacks_gas || has_all_gas && must_succeed) {
+                    self.record(expectation.hook, expectation.judge(has_failed), has_failed);
+                }
             }
         }
         let Some(call) = self.checker.calls.pop() else { return action };
         self.checker.excuse(call.account, has_failed);
         if has_failed {
             self.checker.checks.extract_if(call.first_check.., |it| !it.is_of_revert).for_each(drop);
-        } else if self.checker.has_quantifier && self.checker.calls.is_empty() {
-            self.checker.keys.iter_mut().for_each(|keys| keys.finish(&self.machine.chain.recorder));
+        } else if self.checker.calls.is_empty() {
+            if self.checker.has_quantifier {
+                self.checker.keys.iter_mut().for_each(|keys| keys.finish(&self.machine.chain.recorder));
+            }
+            if self.checker.reads_payments {
+                history::keep_payments(self.machine);
+            }
         }
         action
     }
@@ -262,6 +280,7 @@ impl Steering<'_, '_> {
     fn applies(&mut self, hook: Hook) -> bool {
         let Some((call, outer)) = self.checker.calls.split_last() else { return false };
         let applies = match hook.operation {
+            Operation::Update => true,
             _ if call.is_discarded => false,
             // A contract may be inconsistent while one of its own calls is in progress.
             Operation::Invariant => outer.iter().all(|it| it.account != call.account || it.program.is_none()),
@@ -303,6 +322,10 @@ impl Steering<'_, '_> {
             (Operation::Old | Operation::Let, ..) => {
                 return self.save(hook, evaluation.value.ok_or(error.unwrap_or(EvaluationError::Reverts(None))));
             }
+            (Operation::Update, _, None) => {
+                evaluation.update.into_iter().for_each(|(slot, word)| history::store(self.machine, slot, word));
+                return self.drop_saved(hook);
+            }
             (Operation::Assume, broken, None) => return self.call().is_discarded |= broken.is_some(),
             (Operation::Expect, ..) => {
                 let error = error.filter(|_| evaluation.must_revert.is_none() && !evaluation.has_called_stand_in);
@@ -324,9 +347,9 @@ impl Steering<'_, '_> {
             // A contract or proxy under construction has no code yet, so its self-calls fail.
             (Operation::Invariant, _, Some(EvaluationError::Reverts(None))) if self.lacks_code() => return,
             (_, _, Some(error)) => CheckResult::Error(error),
-            _ if evaluation.has_held => {
-                CheckResult::Held { is_changed: !self.frame.is_creation && self.is_changed(reads) }
-            }
+            _ if evaluation.has_held => CheckResult::Held {
+                is_changed: !self.frame.is_creation && (evaluation.has_read_history || self.is_changed(reads)),
+            },
             _ => CheckResult::Vacuous,
         };
         self.drop_saved(hook);

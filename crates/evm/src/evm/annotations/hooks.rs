@@ -1,5 +1,6 @@
 //! Handles the hook calls of instrumented code.
 
+use super::history::{Route, ghost_slot, load};
 use crate::evm::{checker::Checker, hooks::Machine};
 use alloy_primitives::{Address, Bytes, U256};
 use bellwether_source::spec::hook::{Calculation, Hook, Operation, keys};
@@ -44,8 +45,29 @@ fn inside(
     hook: Hook,
     [offset, first, second]: [U256; 3],
 ) -> Result<U256, InstructionResult> {
-    let evaluation = &mut checker.evaluation;
+    let (evaluation, contract) = (&mut checker.evaluation, interpreter.input.target_address);
+    let address = |word: U256| Address::from_word(word.into());
     let bytes = match hook.operation {
+        Operation::Ghost => {
+            evaluation.has_read_history = true;
+            return Ok(load(machine, ghost_slot(contract, first)));
+        }
+        Operation::SetGhost => {
+            evaluation.update = Some((ghost_slot(contract, first), second));
+            return Err(InstructionResult::Stop);
+        }
+        Operation::Paid | Operation::Received => {
+            evaluation.has_read_history = true;
+            let (from, to) =
+                if hook.operation == Operation::Paid { (address(first), contract) } else { (contract, address(first)) };
+            return Ok(Route { token: address(second), from, to }.total(machine));
+        }
+        Operation::Pretend => {
+            evaluation.has_read_history = true;
+            checker.pretend(machine, address(first));
+            return Ok(U256::ZERO);
+        }
+        Operation::Payout => return checker.payout(machine, contract, address(first)).ok_or(InstructionResult::Revert),
         Operation::Held => {
             evaluation.has_held = true;
             Bytes::new()

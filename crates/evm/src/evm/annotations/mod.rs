@@ -4,6 +4,7 @@
 mod expectations;
 mod fork;
 mod frames;
+mod history;
 mod hooks;
 mod numbers;
 mod past;

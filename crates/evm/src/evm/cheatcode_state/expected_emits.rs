@@ -260,14 +260,14 @@ mod tests {
         let loose = EmitChecks { topics: [true, false, true, true], data: false, ..CHECKS };
         assert_eq!(end(&[(loose, expected.clone())], &emitted), EmitEnd::Fine);
         let by_other = EmitChecks { emitter: Some(Address::repeat_byte(8)), ..loose };
-        assert!(matches!(end(&[(by_other, expected)], &emitted), EmitEnd::Unmet(_)));
+        std::assert_matches!(end(&[(by_other, expected)], &emitted), EmitEnd::Unmet(_));
     }
 
     #[test]
     fn logs_are_counted() {
         let twice = EmitChecks { count: 2, ..CHECKS };
         let expected = [(twice, log(0, &[1], 1))];
-        assert!(matches!(end(&expected, &[log(9, &[1], 1)]), EmitEnd::Unmet(_)));
+        std::assert_matches!(end(&expected, &[log(9, &[1], 1)]), EmitEnd::Unmet(_));
         assert_eq!(end(&expected, &[log(9, &[1], 1), log(9, &[1], 1)]), EmitEnd::Fine);
         let never = EmitChecks { count: 0, ..CHECKS };
         let mut emits = ExpectedEmits::default();

@@ -164,10 +164,12 @@ fn clone_account(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
 }
 
 fn get_nonce(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    call.machine.chain.recorder.depend_on_isolation();
     Ok(returns::word(U256::from(account(call.machine, arguments.address(0)?).nonce())))
 }
 
 fn set_nonce(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
+    call.machine.chain.recorder.depend_on_isolation();
     let (at, nonce) = (arguments.address(0)?, arguments.u64(1)?);
     let current = account(call.machine, at).nonce();
     if nonce < current {

@@ -95,6 +95,9 @@ pub(in crate::evm) fn open(machine: &mut Machine, init: &mut FrameInit, parent: 
     {
         state_diff::enter(machine, diff, &init.frame_input, depth);
     }
+    if matches!(opened, Opened::Frame) && transaction::may_depend_on_isolation(machine, &init.frame_input, depth) {
+        machine.chain.recorder.depend_on_isolation();
+    }
     if depth == 0 {
         transaction::enter(machine, &cheats);
     } else if depth == 1 && cheats.isolates && matches!(opened, Opened::Frame) {

@@ -42,13 +42,13 @@ fn p256_key(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Result<Signin
 
 fn p256_public(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     // SEC 1: a tag byte, then x and y.
-    Ok(p256_key(call, arguments)?.verifying_key().to_encoded_point(false).as_bytes()[1..].to_vec().into())
+    Ok(p256_key(call, arguments)?.verifying_key().to_sec1_point(false).as_bytes()[1..].to_vec().into())
 }
 
 fn p256_sign(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     let signed = p256_key(call, arguments)?.sign_prehash(arguments.b256(1)?.as_slice());
     let signature: Signature = signed.map_err(CheatError::context("this digest cannot be signed"))?;
-    Ok(signature.normalize_s().unwrap_or(signature).to_vec().into())
+    Ok(signature.normalize_s().to_vec().into())
 }
 
 fn ed25519_public(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {

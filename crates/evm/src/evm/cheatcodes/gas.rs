@@ -59,11 +59,13 @@ fn reset(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
     pause(call, false)
 }
 
-fn last_call(call: &CheatCall<'_>) -> Result<Gas, CheatError> {
+fn last_call(call: &mut CheatCall<'_>) -> Result<Gas, CheatError> {
+    call.machine.chain.recorder.depend_on_isolation();
     call.cheats.meter.last_call.ok_or(CheatError::new("no external call was made yet"))
 }
 
-fn last_frame(call: &CheatCall<'_>) -> Result<Gas, CheatError> {
+fn last_frame(call: &mut CheatCall<'_>) -> Result<Gas, CheatError> {
+    call.machine.chain.recorder.depend_on_isolation();
     call.cheats.meter.last_frame.ok_or(CheatError::new("no external call or create was made yet"))
 }
 
@@ -72,6 +74,7 @@ fn last_frame_used(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
 }
 
 fn is_isolated(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
+    call.machine.chain.recorder.depend_on_isolation();
     Ok(returns::boolean(call.cheats.isolates))
 }
 
@@ -94,6 +97,7 @@ fn start<const NAME: usize>(call: &mut CheatCall<'_>, arguments: Arguments<'_>) 
 
 /// Ends a gas snapshot. forge checks the name only if a group is given too.
 fn stop(call: &mut CheatCall<'_>, name: Option<&str>) -> Answer {
+    call.machine.chain.recorder.depend_on_isolation();
     let section = call.cheats.meter.section.take_if(|section| name.is_none_or(|name| name == section.name));
     let section = section.ok_or(CheatError::new("no gas snapshot was started; call startSnapshotGas first"))?;
     Ok(returns::word(U256::from(section.used.saturating_sub(SECTION_OVERHEAD))))

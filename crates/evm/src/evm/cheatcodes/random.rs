@@ -1,14 +1,14 @@
-//! Cheatcodes for random values. They depend on the seed and the number of earlier draws, so a replay gets the same
-//! values.
+//! Cheatcodes for random values. In handlers and symbolic tests the fuzzer chooses them. Elsewhere they depend on the seed and
+//! the number of earlier draws, so a replay gets the same values.
 
 use super::{
     arguments::Arguments,
     cheatcode::{Answer, CheatCall, CheatFamily, supported},
     error::{CheatError, ensure},
-    returns,
+    returns, svm,
 };
 use crate::evm::{cheatcode_state::Cheats, hooks::Machine};
-use alloy_primitives::{Address, U256, keccak256};
+use alloy_primitives::{Address, Bytes, U256, keccak256};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha20Rng;
 
@@ -17,7 +17,7 @@ const MAX_BYTES: usize = 1 << 20;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
     title: "Random values",
-    about: "Values depend on `fuzz.seed`, the arguments of the call and earlier draws, so a replay gets the same ones.",
+    about: "In handlers and `check_…` tests, the values are inputs of the fuzzer. Elsewhere they depend on `fuzz.seed`, the arguments of the call and earlier draws.",
     cheatcodes: &[
         supported("randomUint()", "uint256", uint, "Any number."),
         supported(
@@ -47,12 +47,18 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
     ],
 };
 
+/// The selectors of the cheatcodes that return a random value.
+pub fn selectors() -> impl Iterator<Item = [u8; 4]> {
+    let draws = FAMILY.cheatcodes.iter().filter(|cheatcode| cheatcode.signature.starts_with("random"));
+    draws.map(|cheatcode| keccak256(cheatcode.signature)[..4].try_into().expect("a hash has four bytes"))
+}
+
 /// The gas per random word: the cost of a hash.
 const DRAW_GAS: u64 = 36;
 
-/// The next word.
+/// The next word: an input of the fuzzer if the transaction brings any, or else from the stream.
 fn draw(call: &mut CheatCall<'_>) -> U256 {
-    next_word(call.machine, call.cheats)
+    svm::next_input(call).unwrap_or_else(|| next_word(call.machine, call.cheats))
 }
 
 /// The next 32 bytes of the seed's ChaCha20 stream, which is what forge draws from.
@@ -76,13 +82,23 @@ fn draw_below(call: &mut CheatCall<'_>, most: U256) -> U256 {
     most.checked_add(U256::ONE).map_or(word, |count| word % count)
 }
 
+/// Returns a number, and logs it if the fuzzer has chosen it, since no argument shows it.
+fn logged(call: &mut CheatCall<'_>, number: U256) -> Bytes {
+    if svm::has_inputs(call) {
+        call.machine.chain.recorder.log_console(format!("random number = {number}"));
+    }
+    returns::word(number)
+}
+
 fn uint(call: &mut CheatCall<'_>, _: Arguments<'_>) -> Answer {
-    Ok(returns::word(draw(call)))
+    let number = draw(call);
+    Ok(logged(call, number))
 }
 
 fn between(call: &mut CheatCall<'_>, least: U256, most: U256) -> Answer {
     ensure(least <= most, "min must be less than or equal to max")?;
-    Ok(returns::word(least + draw_below(call, most - least)))
+    let number = least + draw_below(call, most - least);
+    Ok(logged(call, number))
 }
 
 fn uint_between(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::evm::ecdsa::{self, ORDER};
 use alloy_primitives::{Bytes, U256};
-use secp256k1::{PublicKey, SECP256K1, Scalar, constants::FIELD_SIZE};
+use secp256k1::{PublicKey, Scalar, constants::FIELD_SIZE};
 
 /// `None` is the point at infinity, which the library reports as an error.
 type Point = Option<PublicKey>;
@@ -51,7 +51,7 @@ fn add<const COORDINATES: usize>(call: &mut CheatCall<'_>, arguments: Arguments<
 fn multiply<const COORDINATES: usize>(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
     call.charge(CURVE_GAS)?;
     let scalar = Scalar::from_be_bytes((arguments.word(COORDINATES)? % ORDER).to_be_bytes()).ok();
-    let product = read(arguments, 0, COORDINATES)?.and_then(|point| point.mul_tweak(SECP256K1, &scalar?).ok());
+    let product = read(arguments, 0, COORDINATES)?.and_then(|point| point.mul_tweak(&scalar?).ok());
     Ok(write(product, COORDINATES))
 }
 

@@ -66,13 +66,26 @@ pub(super) fn run(call: &mut CheatCall<'_>, selector: [u8; 4], data: &[u8]) -> R
     let refused = |reason: &str| (name, revert(&format!("svm.{name} is not supported: {reason}")));
     let implementation =
         implementation.ok_or_else(|| refused("it needs symbolic execution; run this test with Halmos"))?;
-    if call.machine.chain.recorder.scripted != Some(SVM_ADDRESS) {
+    if !has_inputs(call) {
         return Err(refused("only `check_…` tests and their `setUp()` get its values; use a parameter instead"));
     }
     implementation(call, Arguments::new(data)).map_err(|error| match error {
         CheatError::Message(reason) => refused(&reason),
         other => (name, other.encode(name)),
     })
+}
+
+/// The number of words that a transaction brings. Heuristic.
+pub const WORDS: usize = 32;
+
+pub(super) fn has_inputs(call: &CheatCall<'_>) -> bool {
+    call.machine.chain.recorder.scripted == Some(SVM_ADDRESS)
+}
+
+/// The next word of the transaction; `None` if it has no more.
+pub(super) fn next_input(call: &mut CheatCall<'_>) -> Option<U256> {
+    let is_left = has_inputs(call) && journal::load(call.machine, SVM_ADDRESS, U256::ZERO) < U256::from(WORDS);
+    is_left.then(|| next_word(call))
 }
 
 /// Zero once all words are taken.

@@ -15,6 +15,9 @@ use revm::{
     interpreter::{CallScheme, FrameInput},
 };
 
+/// A call with this much gas is taken to have enough for cold slots too. Heuristic: far more than a stipend or a relayer gives.
+const AMPLE_GAS: u64 = 10_000_000;
+
 /// Prepares a transaction that calls or creates `target`. The block and the transaction are already set from the call.
 pub(in crate::evm) fn begin(machine: &mut Machine, target: Address) {
     let Some(mut cheats) = machine.chain.cheats.take() else { return };
@@ -55,6 +58,17 @@ pub(super) fn enter(machine: &mut Machine, cheats: &Cheats) {
 /// Called when the top-level call ends. Restores the fields that the EVM needs to settle the transaction.
 pub(super) fn leave(machine: &mut Machine, cheats: &Cheats) {
     (machine.tx.caller, machine.tx.tx_type) = (cheats.sender, TransactionType::Legacy.into());
+}
+
+/// Whether isolation could change a frame that starts: it has little gas, its address follows from a nonce that isolated calls
+/// raise, or the test's earlier calls have left transient storage.
+pub(super) fn may_depend_on_isolation(machine: &Machine, input: &FrameInput, depth: usize) -> bool {
+    let mut transient = machine.journaled_state.transient_storage.values().flat_map(|slots| slots.values());
+    match input {
+        FrameInput::Call(call) if depth > 0 && call.gas_limit < AMPLE_GAS => true,
+        FrameInput::Create(_) if depth == 1 => true,
+        _ => depth == 1 && transient.any(|word| !word.is_zero()),
+    }
 }
 
 /// Starts a call or a CREATE of the test as a transaction of its own.

@@ -113,10 +113,11 @@ impl Executor {
         let (machine, before) = (&self.evm.inner.ctx, &self.evm.inner.ctx.journaled_state.database);
         let keys = machine.chain.checker.as_ref().and_then(|checker| checker.keys.as_ref());
         let paths = keys.map(|keys| keys.paths(&changes, |slot| before.mapping_path(slot).is_some()));
-        let after = match machine.chain.cheats.as_deref().filter(|_| self.succeeded) {
+        let mut after = match machine.chain.cheats.as_deref().filter(|_| self.succeeded) {
             Some(cheats) => before.with(changes, cheatcodes::moment(machine)).with_cheats(cheats.kept()),
             None => before.with(changes, self.call.as_ref().map_or(before.moment(), |call| call.moment)),
         };
+        after.transient.clone_from(&self.transient);
         after.with_mapping_paths(paths.unwrap_or_default())
     }
 

@@ -249,6 +249,11 @@ impl Recorder {
         self.observation.console.push(text);
     }
 
+    /// Records that the run has used something that differs between isolated calls and others.
+    pub(in crate::evm) fn depend_on_isolation(&mut self) {
+        self.observation.may_depend_on_isolation = true;
+    }
+
     pub(in crate::evm) fn hashed(&mut self, pc: usize, hash: B256, bytes: Vec<u8>) {
         let is_asked_for = self.watch.is_some() || !self.instruments.delegated_writes.is_empty();
         if let Some(parent) = bytes.last_chunk::<32>().filter(|_| is_asked_for)

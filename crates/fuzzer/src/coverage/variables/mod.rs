@@ -6,7 +6,7 @@ mod dependency_writes;
 mod named;
 mod path;
 mod targets;
-mod unread;
+
 mod writers;
 mod writes;
 
@@ -15,7 +15,7 @@ pub(crate) use writes::IdleWrite;
 use crate::{
     session::{
         successes::Ran,
-        tallies::{variable_changes::VariableChanges, write_effects::WriteEffects},
+        tallies::{Tallies, variable_changes::VariableChanges},
     },
     target::At,
 };
@@ -119,18 +119,8 @@ pub(crate) fn checked_functions(harness: &Harness) -> Vec<CallId> {
     own.filter(|call| entries.contains(&harness.calls.function(*call).selector)).collect()
 }
 
-/// The variables that an external function writes, and that no annotation reads.
-pub(crate) fn unread_writes(harness: &Harness, function: SourceRange) -> Vec<String> {
-    let of_functions = harness.build.derived(("unread writes", harness.contract), || {
-        let checked = CheckedVariables::of(harness);
-        let paths = checked.of_annotations.values().flat_map(|variables| &variables.paths);
-        Arc::new(unread::of_functions(harness, &paths.map(|(path, _)| path.declaration).collect()))
-    });
-    of_functions.get(&function).cloned().unwrap_or_default()
-}
-
 impl CheckedVariables {
-    pub(super) fn of(harness: &Harness) -> Arc<Self> {
+    pub(crate) fn of(harness: &Harness) -> Arc<Self> {
         let key = ("checked variables", harness.contract, harness.kind() == HarnessKind::Test);
         harness.build.derived(key, || Arc::new(Self::find(harness)))
     }
@@ -186,21 +176,30 @@ impl CheckedVariables {
         }
     }
 
+    /// Whether an entry point may evaluate a check, or change what one reads.
+    pub(crate) fn covers(&self, entry: Entry) -> bool {
+        // An annotation of the contract is evaluated in all its functions.
+        let may_read_anything = |variables: &Variables| variables.reads_more && variables.callers.is_empty();
+        self.entries.contains(&entry) || self.of_annotations.values().any(may_read_anything)
+    }
+
     pub(super) fn assertions(&self) -> impl Iterator<Item = SourceRange> {
         self.of_assertions.keys().copied()
     }
 
-    /// The checks that have not seen each of their writes at work. Writes of the functions in `set_up` do not count.
+    /// The checks that have not seen each of their writes at work. The writes of initializers do not count.
     pub(super) fn idle_writes(
         &self,
         harness: &Harness,
-        effects: &WriteEffects,
-        set_up: &[Entry],
+        tallies: &Tallies,
+        in_set_up: &Ran,
         is_unreachable: impl Fn(BlockId) -> bool,
     ) -> IdleWrites {
+        let effects = &tallies.writes;
         let idle = self.compiled.idle(harness, effects, is_unreachable);
         let first_idle = |writes: &Writes| {
-            let mut own = writes.own.iter().filter(|(entry, _)| !set_up.contains(entry));
+            let mut own =
+                writes.own.iter().filter(|(entry, _)| !is_initializer(harness, &tallies.variables, in_set_up, *entry));
             own.find_map(|(_, write)| idle.get(write).copied())
                 .or_else(|| dependency_writes::first_idle(harness, effects, &writes.getters))
         };
@@ -227,13 +226,7 @@ impl CheckedVariables {
     ) -> BTreeMap<AnnotationId, Unchanged> {
         let program = harness.programs.id(harness.contract, Stage::Runtime);
         let parts = LazyCell::new(|| changes.parts(harness));
-        // Whatever its name, an initializer succeeds in a setup and never after it.
-        let is_initializer = |entry: &Entry| {
-            entry.map(|selector| (program, selector)).is_some_and(|it| {
-                (changes.in_setup.contains(&it) || in_set_up.selectors.contains(&it))
-                    && !changes.after_setup.contains(&it)
-            })
-        };
+        let is_initializer = |entry: &Entry| is_initializer(harness, changes, in_set_up, *entry);
         // The optimizer precomputes the slots of constant keys, so such a change is known only by its function.
         let has_untraced_change = |entry: &Entry| {
             changes.untraced.get(&program).is_some_and(|all| entry.is_none_or(|entry| all.contains(&entry)))
@@ -274,4 +267,13 @@ impl CheckedVariables {
         };
         self.of_annotations.iter().map(|(id, variables)| (*id, unchanged(variables))).collect()
     }
+}
+
+/// Whatever its name, an initializer succeeds in a setup and never after it.
+fn is_initializer(harness: &Harness, changes: &VariableChanges, in_set_up: &Ran, entry: Entry) -> bool {
+    let program = harness.programs.id(harness.contract, Stage::Runtime);
+    entry.map(|selector| (program, selector)).is_some_and(|function| {
+        (changes.in_setup.contains(&function) || in_set_up.selectors.contains(&function))
+            && !changes.after_setup.contains(&function)
+    })
 }

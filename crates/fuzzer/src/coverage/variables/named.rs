@@ -42,7 +42,7 @@ impl<'a, 'b> Named<'a, 'b> {
             bases.iter().any(|(of, it)| *of == id && Some(&it.name) == owner)
         };
         let definitions = all.all.values().filter(|it| {
-            matches!(it.written.kind, Kind::Define { .. })
+            matches!(it.written.kind, Kind::Define { .. } | Kind::Ghost { .. })
                 && is_inherited((it.source, Span::new(it.written.anchor, it.written.anchor + 1)))
         });
         let mut named = Self {
@@ -129,6 +129,12 @@ impl<'a, 'b> Named<'a, 'b> {
             .position(|definition| matches!(definition, Kind::Define { name: own, .. } if own == name));
         if let Some(Kind::Define { parameters, body, .. }) = defined.map(|at| self.definitions.remove(at)) {
             self.visit(body, &[], &Vec::from_iter(parameters.iter().map(|(_, name)| name.as_str())));
+        } else if self
+            .definitions
+            .iter()
+            .any(|definition| matches!(definition, Kind::Ghost { name: own, .. } if own == name))
+        {
+            self.reads_more = true;
         } else if let Some(variable) = self.visible.iter().copied().rfind(|it| it.name == name) {
             self.push(variable, Path::of(self.layout, variable, steps));
         } else {

@@ -82,20 +82,6 @@ impl<'a> Writers<'a> {
         self.entries.iter().filter(|(_, functions)| functions.contains(&function)).map(|(entry, _)| *entry).collect()
     }
 
-    /// The external functions, with `fallback` and `receive`.
-    pub(super) fn entry_points(&self) -> impl Iterator<Item = Tree<'a>> {
-        self.entries.iter().filter_map(|(_, functions)| functions.first().copied())
-    }
-
-    /// The variables that some code may write, also through the functions that it calls.
-    pub(super) fn written_in<'l>(&self, layout: &'l Layout, code: Tree<'a>) -> Vec<&'l StorageField> {
-        let functions = self.view.reachable([code]);
-        let is_written = |variable: &&StorageField| {
-            !self.writes(layout, &functions, variable, &Path::of(layout, variable, &[])).is_empty()
-        };
-        layout.variables().filter(is_written).collect()
-    }
-
     /// The variables that a call of the contract's own function may read.
     pub(super) fn read_by<'l>(&self, layout: &'l Layout, function: &str) -> Vec<(&'l StorageField, Path)> {
         self.read_in(layout, self.named(function))

@@ -7,6 +7,7 @@ mod edit;
 mod enable;
 mod forward;
 mod model;
+mod rewire;
 mod setup;
 mod store;
 mod vary;

@@ -1,7 +1,7 @@
 //! The state of a [`Chain`], and the calls that advance it.
 
 use crate::fuzzer::{budget::TransactionBudget, context::Context};
-use bellwether_evm::evm::Executor;
+use bellwether_evm::evm::{Executor, Outcome};
 use bellwether_search::{corpus::State, search::KeepState};
 use bellwether_world::{
     input::{EnvStep, Field, Transaction},
@@ -102,6 +102,14 @@ impl<'a, 'b> Chain<'a, 'b> {
         let last = self.renaming.apply(last, &self.cx.generator, &self.cx.guards);
         let last = self.cx.again(last);
         let _ = self.call(last, &Path::default(), &[]);
+    }
+
+    /// Runs a call in detail, only for the executor's observation.
+    pub(super) fn peek(&mut self, call: &Transaction) -> Option<Outcome> {
+        if self.is_spent() {
+            return None;
+        }
+        self.cx.peek_in_detail(self.executor, &self.state.snapshot, call, self.budget)
     }
 
     /// Traces a call on a state, without a judgement.

@@ -23,10 +23,7 @@ const DIRECT_WEIGHT: u32 = 32;
 impl Chain<'_, '_> {
     /// Moves to a world in which `reader` may find other values in `places`, or other immutables. Returns its root.
     pub(crate) fn change_setup(&mut self, reader: &Transaction, places: &[Place], goal: Goal) -> Option<Arc<State>> {
-        if self.is_spent()
-            || GAS_SHARE * self.cx.setups.repair_gas > self.cx.cost.total
-            || !self.cx.uses("setup-repair")
-        {
+        if !self.may_change_setup() {
             return None;
         }
         // Other roots may have random arguments, of which one change leaves too many.
@@ -52,7 +49,16 @@ impl Chain<'_, '_> {
             let (step, _) = weights.choose_weighted(&mut self.cx.rng, |(_, weight)| *weight).ok()?;
             self.cx.setup_variant(&base, *step)
         })?;
+        self.move_to_setup(setup)
+    }
 
+    /// Whether changed setups have yet to use up their share.
+    pub(super) fn may_change_setup(&self) -> bool {
+        !self.is_spent() && GAS_SHARE * self.cx.setups.repair_gas <= self.cx.cost.total && self.cx.uses("setup-repair")
+    }
+
+    /// Runs a setup, and repeats the chain's steps after it. Returns its root.
+    pub(crate) fn move_to_setup(&mut self, setup: Setup) -> Option<Arc<State>> {
         let gas_before = self.cx.cost.total;
         let (_, snapshot) = self.cx.try_setup(self.executor, &setup);
         self.cx.setups.repair_gas += self.cx.cost.total - gas_before;

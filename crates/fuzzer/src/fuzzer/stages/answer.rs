@@ -95,7 +95,7 @@ pub(super) fn answer(
         let attempt = reacting(CallbackAction::Call(Box::new(call.clone())));
         if callback_call(cx, executor, &state, attempt.clone(), budget) {
             goes_on = true;
-            repaid = Some(attempt).filter(|_| is_loan);
+            repaid = is_loan.then_some(attempt);
         }
     }
     if !goes_on && is_loan {

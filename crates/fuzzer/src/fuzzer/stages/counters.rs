@@ -1,7 +1,8 @@
 //! Drives a counter to its limit. A hundredth call lies beyond the length of other sequences, and the calls before it add
 //! no coverage. Three rounds of a few calls show which comparisons approach steadily, and how many rounds they need.
-//! The stage runs only on code with annotations or assertions.
+//! A count that rises once for each sender is driven with new accounts. The stage runs only on code with annotations or assertions.
 
+mod crowd;
 mod drive;
 mod limits;
 
@@ -14,7 +15,11 @@ use alloy_primitives::map::HashMap;
 use bellwether_evm::evm::Executor;
 use bellwether_finding::Loop;
 use bellwether_search::corpus::State;
-use bellwether_world::input::{EnvStep, Transaction};
+use bellwether_world::{
+    input::{CallId, EnvStep, Transaction},
+    world::{is_deployer, users},
+};
+use crowd::Gathering;
 use drive::Drive;
 use limits::{Limit, Measured};
 use rand::{RngExt, seq::IndexedRandom};
@@ -37,11 +42,38 @@ pub(super) struct Counters {
     /// The number of loops that have aimed at each limit.
     drives: HashMap<Limit, u8>,
     current: Option<Drive>,
+    /// The number of crowds that have called each function.
+    gatherings: HashMap<CallId, u8>,
+    gathering: Option<Gathering>,
 }
 
 impl Counters {
     pub(super) fn of(cx: &Context) -> Self {
         Self { is_on: Loop::is_allowed(&cx.session.harness), ..Self::default() }
+    }
+
+    /// Starts a crowd with a random call, if that counts its senders.
+    fn gather(
+        &mut self,
+        cx: &mut Context,
+        executor: &mut Executor,
+        budget: &mut TransactionBudget<'_>,
+    ) -> Option<Gathering> {
+        // A harness names its senders.
+        let example = cx.successes.any_writer(&mut cx.rng).filter(|_| cx.generator.calls.test_rules().is_none())?;
+        let mut call = example.transaction.clone();
+        if is_deployer(call.sender) {
+            call.put_in_place(call.sender, users().next()?, &cx.generator.calls);
+        }
+        let gatherings = self.gatherings.entry(call.call).or_default();
+        if *gatherings >= MAX_DRIVES || !call.is_plain() || example.state.depth > cx.max_depth {
+            return None;
+        }
+        let probes = pick_probes(cx, &call);
+        let mut gathering = Gathering::start(cx, executor, (&example.state, &call), probes, budget)?;
+        gathering.grow(cx, executor, budget)?;
+        *gatherings += 1;
+        Some(gathering)
     }
 
     /// Measures a random round, and plans a loop if it approaches a limit.
@@ -75,7 +107,12 @@ impl Stage for Counters {
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        if let Some(mut gathering) = self.gathering.take() {
+            self.gathering = gathering.grow(cx, executor, budget).map(|()| gathering);
+            return;
+        }
         match &mut self.current {
+            None if cx.rng.random_ratio(1, 3) => self.gathering = self.gather(cx, executor, budget),
             None => self.current = self.plan(cx, executor, budget),
             Some(drive) => {
                 if drive.resume(cx, executor, budget).is_break() {

@@ -1,12 +1,16 @@
-//! Runs the [`FundsSearch`] in a contract that has paid somebody, and has the oracles judge its leads. Like the oracles' experiments,
-//! it has a share of the work and spends no transactions of the budget.
+//! Runs the [`FundsSearch`] from the positions that users take in the fuzzer's sequences, and has the oracles judge its leads. Its
+//! transactions count as trial runs.
 
-use super::{shares::Claim, stage::Stage};
+use super::{
+    shares::{self, Claim},
+    stage::Stage,
+};
 use crate::{
     fuzzer::{budget::TransactionBudget, context::Context},
-    work::{Meter, SECOND},
+    work::{Meter, SECOND, TRANSACTION},
 };
 use bellwether_evm::evm::Executor;
+use bellwether_fork::budget;
 use bellwether_oracle::{
     attack::NOT_CHECKED,
     funds::{FundsSearch, Lead},
@@ -14,74 +18,89 @@ use bellwether_oracle::{
     proof::Skip,
 };
 use bellwether_search::tuning::overrides::search_rng;
-use bellwether_world::input::{CallId, InstanceId, Sequence};
+use bellwether_world::input::{CallId, InstanceId, Sequence, Setup};
 use std::collections::BTreeMap;
 
-/// It gets one part in this many of all work at first, and in the end. Heuristic.
-const FIRST_SHARE: u64 = 3;
-const LAST_SHARE: u64 = 16;
-/// The work after which its share has shrunk by one part, with an exit and without one.
-const PATIENCE: u64 = SECOND;
-const PATIENCE_WITHOUT_EXIT: u64 = SECOND / 50;
+/// The work after which its share has halved, with an exit and without one. Heuristic, as are the following.
+const PATIENCE: u64 = 3 * SECOND;
+const PATIENCE_WITHOUT_EXIT: u64 = SECOND / 20;
+/// One step in this many takes a sequence of the fuzzer, if one is waiting.
+const ADOPTION_INTERVAL: u64 = 4;
+/// The steps after which a deposit without an exit is reported.
+const STEPS_TO_FIND_EXIT: u64 = 64;
+
+const REMEDY: &str = "state what must hold in an annotation";
 
 #[derive(Default)]
 pub(super) struct Funds {
-    search: Option<FundsSearch>,
+    /// One for each instance of the contract.
+    searches: BTreeMap<InstanceId, FundsSearch>,
+    steps: u64,
     spent: u64,
-    /// The work of the fuzzer at which its next step is due.
-    due: u64,
     /// How often each violation was proposed after calls of these functions.
     proposals: BTreeMap<(Violation, Vec<CallId>), u32>,
 }
 
 impl Stage for Funds {
     fn claim(&mut self, cx: &mut Context) -> Claim {
-        let is_due = cx.experiments.all_work() >= self.due && !cx.puts_check_first && !cx.roots.is_empty();
-        let applies = || {
-            cx.oracles.funds_oracle().is_some()
-                && cx.oracles.roles.has_payout(InstanceId::MAIN)
-                && !cx.session.is_support()
+        let has_funds = !self.searches.is_empty() || !cx.leads.payments.is_empty();
+        if !has_funds
+            || cx.puts_check_first
+            || cx.roots.is_empty()
+            || cx.session.is_support()
+            || !cx.oracles.follows_funds()
+        {
+            return Claim::None;
+        }
+        let first = if cx.experiments.is_during_edit() { shares::FUNDS_DURING_EDIT } else { shares::EARLY_FUNDS };
+        let (patience, least) = match self.searches.values().any(FundsSearch::has_exit) {
+            true => (PATIENCE, shares::LATER_FUNDS),
+            false => (PATIENCE_WITHOUT_EXIT, shares::FUNDS_WITHOUT_EXIT),
         };
-        Claim::Next.when(is_due && applies())
+        Claim::Share((first * patience / (patience + self.spent)).max(least))
     }
 
     fn run(&mut self, cx: &mut Context, _: &mut Executor, _: &mut TransactionBudget<'_>) {
-        let Some(oracle) = cx.oracles.funds_oracle() else { return };
         let meter = Meter::start();
         let root = cx.roots[0].clone();
-        // An interrupted step must not be repeated at once.
-        self.due = self.due.max(cx.experiments.all_work()) + SECOND / 100;
-        let rng = || search_rng(cx.session.seed ^ (cx.index as u64).rotate_right(8));
-        let search = self.search.get_or_insert_with(|| FundsSearch::new(root.snapshot.clone(), rng()));
-        let (lead, runs) = cx.oracles.in_lab(&cx.session.harness, &root.setup, |lab| search.step(lab));
-        let patience = if search.has_exit() { PATIENCE } else { PATIENCE_WITHOUT_EXIT };
-        match lead {
-            Ok(Some(lead)) => {
-                self.propose(cx, Sequence { setup: (*root.setup).clone(), transactions: lead.calls.clone() }, &lead);
-            }
-            Ok(None) => {}
+        let found = self.steps.is_multiple_of(ADOPTION_INTERVAL).then(|| cx.leads.payments.pop_front()).flatten();
+        let instance = found.as_ref().map_or_else(|| self.next_instance(), |(_, call)| call.call.target);
+        let found = found.map(|(state, call)| state.sequence_with(&call).transactions);
+        self.steps += 1;
+        let (leads, runs) = cx.oracles.in_lab(&cx.session.harness, (&root.setup, instance), |lab| {
+            let rng = || search_rng(cx.session.seed ^ (cx.index as u64).rotate_right(8));
+            let search =
+                self.searches.entry(instance).or_insert_with(|| FundsSearch::new(lab, root.snapshot.clone(), rng()));
+            search.step(lab, found.as_deref())
+        });
+        cx.session.shared.count_trial_runs(runs);
+        // Its transactions have no feedback, and cost about half.
+        budget::spend((1 + runs) * TRANSACTION / 2);
+        match leads {
+            Ok(leads) => leads.iter().for_each(|lead| self.propose(cx, &root.setup, lead)),
             Err(call) => {
                 let function = &cx.session.harness.calls.function(call).name;
-                let reason =
-                    format!("the funds were not followed after `{function}`, since the cash-out ran out of budget");
-                cx.records.record_unjudged(
-                    call,
-                    oracle,
-                    Skip::new(NOT_CHECKED, reason, "state what must hold in an annotation"),
+                let reason = format!(
+                    "the funds were not followed after `{function}`, since taking them out needs too many calls"
                 );
+                cx.records.record_unfinished(call, Skip::new(NOT_CHECKED, reason, REMEDY));
             }
         }
-        // Its transactions have no feedback, and cost about half.
-        let work = meter.read(1 + runs / 2);
-        self.spent += work;
-        let share = (FIRST_SHARE + self.spent / patience).min(LAST_SHARE);
-        self.due = cx.experiments.all_work() + meter.read(0) + work * (share - 1);
+        self.record_deposits(cx);
+        self.spent += meter.read(0);
     }
 }
 
 impl Funds {
+    /// The main instance gets every other turn, and all instances share the rest.
+    fn next_instance(&self) -> InstanceId {
+        let turn = self.steps / ADOPTION_INTERVAL;
+        let shared = self.searches.keys().nth((turn / 2) as usize % self.searches.len().max(1));
+        shared.copied().filter(|_| turn % 2 == 1).unwrap_or(InstanceId::MAIN)
+    }
+
     /// Has a lead judged, unless its violation is known. One with the same functions is judged less and less often.
-    fn propose(&mut self, cx: &mut Context, sequence: Sequence, lead: &Lead) {
+    fn propose(&mut self, cx: &mut Context, setup: &Setup, lead: &Lead) {
         let session = cx.session.clone();
         let Some(violation) = violation_of_lead(&session.harness, lead) else { return };
         if session.findings.get(&violation).is_some_and(|known| !known.is_provisional()) {
@@ -95,12 +114,26 @@ impl Funds {
         if !count.is_power_of_two() {
             return;
         }
-        cx.oracles.may_search = false;
-        let is_new = session.confirm_unclaimed(&mut cx.oracles, &sequence, violation);
-        cx.oracles.may_search = true;
+        let sequence = Sequence { setup: setup.clone(), transactions: lead.calls.clone() };
+        let is_new = cx.oracles.without_search(|oracles| session.confirm_unclaimed(oracles, &sequence, violation));
         tracing::debug!(kind = ?lead.kind, is_new, calls = %sequence.to_json(&session.harness.calls), "a lead of the funds");
         if is_new {
             session.refresh();
+        }
+    }
+
+    /// Records for each function that takes deposits whether they were followed to an exit.
+    fn record_deposits(&self, cx: &mut Context) {
+        for (call, is_followed) in self.searches.values().flat_map(FundsSearch::deposits) {
+            if is_followed {
+                cx.records.record_followed(call);
+            } else if self.steps.is_multiple_of(STEPS_TO_FIND_EXIT) {
+                let function = &cx.session.harness.calls.function(call).name;
+                let reason = format!(
+                    "the funds were not followed after `{function}`, since no call of the depositor paid them back, as with an exit through an operator or another chain"
+                );
+                cx.records.record_unfollowed(call, Skip::new(NOT_CHECKED, reason, REMEDY));
+            }
         }
     }
 }

@@ -3,6 +3,7 @@
 
 mod answer;
 mod attack;
+mod batch;
 mod call_from_state;
 mod confirm_states;
 mod constructor;
@@ -24,7 +25,6 @@ mod replay;
 mod search;
 mod seed;
 mod shares;
-mod short_attacks;
 mod sign;
 mod slice;
 mod splice;
@@ -32,9 +32,9 @@ mod stage;
 mod unblock;
 mod uninitialized;
 mod unit_tests;
+mod unusual_tokens;
 mod upgrade;
 mod walk;
-mod withdraw;
 
 use super::{budget::TransactionBudget, context::Context};
 use crate::{
@@ -74,9 +74,10 @@ impl Stages {
             ("uninitialized", Box::new(uninitialized::Uninitialized::default())),
             ("upgrade", Box::new(upgrade::Upgrade::default())),
             ("sign", Box::new(sign::Sign::of(cx))),
-            ("short-attacks", Box::new(short_attacks::ShortAttacks)),
             ("attack", Box::new(attack::Attack)),
             ("counters", Box::new(counters::Counters::of(cx))),
+            ("batch", Box::new(batch::Batch::of(cx))),
+            ("unusual-tokens", Box::new(unusual_tokens::UnusualTokens::of(cx))),
             ("unblock", Box::new(unblock::Unblock::of(cx))),
             ("search", Box::new(search::JustMissed::new(&cx.session.tuning))),
             ("reach", Box::new(reach::Reach::default())),

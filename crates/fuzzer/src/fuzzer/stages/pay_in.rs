@@ -63,7 +63,8 @@ fn payments(cx: &mut Context, state: &State, transaction: &Transaction, unpaid: 
         payment.value = payment.value.max(unpaid.missing);
     }
     // These keep their `msg.value`, which may have to match an argument.
-    let elsewhere = cx.leads.withdrawals.payments().filter(|made| is_payable(made.call)).take(MAX_ELSEWHERE).cloned();
+    let known = cx.leads.payments.iter().map(|(_, made)| made);
+    let elsewhere = known.filter(|made| is_payable(made.call) && !made.value.is_zero()).take(MAX_ELSEWHERE).cloned();
     let mut payments: Vec<Transaction> = raised.into_iter().chain(elsewhere).collect();
     for (index, payment) in payments.iter_mut().enumerate() {
         payment.sender = payers[index % payers.len()];

@@ -80,7 +80,7 @@ impl FromRecording {
                 SeedStep::Fixed(_) if seed.is_broken => break,
                 SeedStep::Call(call) => {
                     repetition.make_room(cx, executor, &seed.name);
-                    repetition.know_sender(cx, call.sender);
+                    cx.generator.know_sender(call.sender, &repetition.state.snapshot);
                     repetition.call(cx, executor, call.clone(), budget)
                 }
                 SeedStep::Fixed(step) => {

@@ -40,6 +40,6 @@ impl Rehearsed {
             }
             state = cx.execute(executor, &state, transaction.clone(), KeepState::Yes, budget).next.unwrap_or(state);
         }
-        self.last = Some(state).filter(|_| self.done < harness.world.seeds.len());
+        self.last = (self.done < harness.world.seeds.len()).then_some(state);
     }
 }

@@ -38,7 +38,7 @@ pub(super) fn repay(
     let transfers = Some(Vec::from_iter(transfers.take(MAX_TOKENS))).filter(|it| !it.is_empty())?;
 
     // The callback's arguments hold the debt, or only the fee on top of an amount in the outer call.
-    let requested = largest(callback.input.get(4..)?.chunks_exact(32).map(U256::from_be_slice));
+    let requested = largest(bellwether_evm::abi_words(callback.input.get(4..)?));
     let loan = largest(unpaid.words(&table).into_iter().map(|(_, word)| word));
     BTreeSet::from([requested, requested + loan]).into_iter().find_map(|amount| {
         let arguments = vec![Value::Address(creditor), Value::Uint(amount, 256)];

@@ -28,11 +28,19 @@ pub(super) const LATER_SEEDS: u64 = 100;
 pub(super) const FUZZ_RUNS: u64 = 600;
 pub(super) const FUZZ_RUNS_ON_PLATEAU: u64 = 2_000;
 pub(super) const UPGRADES: u64 = 450;
-pub(super) const SHORT_ATTACKS: u64 = 700;
+/// Following the funds: during the search of an edit, early in a run, later, and later if no exit is known.
+pub(super) const FUNDS_DURING_EDIT: u64 = 2_000;
+pub(super) const EARLY_FUNDS: u64 = 450;
+pub(super) const LATER_FUNDS: u64 = 70;
+pub(super) const FUNDS_WITHOUT_EXIT: u64 = 20;
 pub(super) const REACH_CHECK: u64 = 1_000;
 pub(super) const REACH_BRANCH: u64 = 450;
 /// The most for functions that have not succeeded.
 pub(super) const UNBLOCK: u64 = 400;
+/// The most for worlds with an unusual token.
+pub(super) const UNUSUAL_TOKENS: u64 = 80;
+/// The most for calls that share a transaction.
+pub(super) const BATCH: u64 = 150;
 /// Loops that drive a counter: early in a run with annotations, early without, and later.
 pub(super) const COUNTERS_WITH_ANNOTATIONS: u64 = 350;
 pub(super) const EARLY_COUNTERS: u64 = 80;

@@ -23,6 +23,8 @@ const GUESSED_DEPTH: u32 = 1;
 const TURN: u64 = 8;
 /// The fruitless transactions after which a function gets half its share. Heuristic.
 const PATIENCE: u64 = 256;
+/// The most repairs of the world for one check. Heuristic.
+const MAX_REPAIRS: u32 = 8;
 /// The transactions that other stages get first. Heuristic.
 const START: u64 = 64;
 
@@ -36,6 +38,8 @@ struct BlockedFunction {
     importance: u64,
     /// The transactions since a call last got further.
     spent: u64,
+    /// How far its furthest call had got at the last repair of the world, and the repairs since it got there.
+    repairs: (usize, u32),
 }
 
 impl Unblock {
@@ -54,7 +58,7 @@ impl Unblock {
                 (false, true) => 4,
                 (false, false) => 1,
             };
-            blocked.push(BlockedFunction { call, importance, spent: 0 });
+            blocked.push(BlockedFunction { call, importance, spent: 0, repairs: (0, 0) });
         }
         Self { blocked }
     }
@@ -80,6 +84,14 @@ impl Stage for Unblock {
         let Ok(function) = self.blocked.choose_weighted_mut(&mut cx.rng, BlockedFunction::weight) else { return };
         let progress = cx.successes.progress(function.call);
         let left = budget.left();
+        if function.repairs.0 != progress {
+            function.repairs = (progress, 0);
+        }
+        if let Some(furthest) = cx.successes.furthest(function.call).filter(|_| function.repairs.1 < MAX_REPAIRS) {
+            let call = cx.again(furthest.transaction.clone());
+            let repaired = repair_world(&mut Chain::new(cx, executor, budget, furthest.state.clone()), &call);
+            function.repairs.1 += if repaired.is_some() { 1 } else { MAX_REPAIRS / 2 };
+        }
         while left - budget.left() < TURN && !budget.is_spent() && is_blocked(cx, function.call) {
             let start = cx.state_to_extend();
             let mut chain = Chain::new(cx, executor, budget, start);
@@ -219,8 +231,25 @@ fn with_an_instance(chain: &mut Chain<'_, '_>, call: &Transaction, blocked: &Blo
 fn in_another_setup(chain: &mut Chain<'_, '_>, call: &Transaction, blocked: &Blocked) -> Option<()> {
     let root = chain.change_setup(call, &blocked.places, Goal::LastCheck)?;
     if chain.achieve(call.clone(), &Path::default(), &[], DEPTH) {
-        chain.cx.keep_root(root.clone());
-        chain.cx.setups.repaired = Some(root);
+        chain.cx.keep_repaired(root);
+    }
+    Some(())
+}
+
+/// Changes the setup as the check suggests at which the furthest call of a function fails. `None` if it suggests nothing.
+fn repair_world(chain: &mut Chain<'_, '_>, call: &Transaction) -> Option<()> {
+    let path = Path::default();
+    let blocked = chain.call(call.clone(), &path, &[]).err()?;
+    let setup = chain.repaired_setup(&blocked)?;
+    let Some(root) = chain.move_to_setup(setup) else { return Some(()) };
+    // The call's amounts were chosen for the other setup.
+    let ordinary = chain.cx.generator.ordinary_call(call.call, call.sender);
+    // A world may need several repairs.
+    let is_further = |again: Box<Blocked>| again.guard != blocked.guard && again.is_further_than(&blocked);
+    if chain.call(blocked.call.clone(), &path, &[]).err().is_none_or(is_further)
+        || chain.achieve(ordinary, &path, &[], DEPTH)
+    {
+        chain.cx.keep_repaired(root);
     }
     Some(())
 }

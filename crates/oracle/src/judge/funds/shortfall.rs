@@ -1,31 +1,29 @@
-//! Shortfall: a holder can cash out much less than after the same history without one free call, or with its own call in the place
-//! of an agent's.
+//! Shortfall: a holder can cash out much less than after the same history without one free call, or without the withdrawals of
+//! others.
 
-use super::{plain_run, with_numbers};
+use super::{fuzzed_setting, is_compensated, judge_as_planned, loss_in_money, pays_in_full};
 use crate::{
     attack::{
         Lab, account_storage,
-        effects::{is_entry, is_much_less, is_user, panics},
+        effects::{callee, dust, is_customer, is_entry, is_much_less, is_user, panics, payer},
         exits::LONGEST_LOCK,
         numbers,
     },
-    experiment::{Asset, Law, Run, Scenario, Term},
+    experiment::{Asset, Law, Run, Scenario, magnitude},
     funds::{
         cash_out::{CashOut, Enablers, exit},
         forms::{Position, unpaid_calls},
         history::{History, Step, without},
     },
-    judge::{
-        judgement::{Judgement, judged},
-        privilege::asks_mock_authority,
-    },
-    proof::{Assumption, Checked::Violated, Proof},
+    judge::{judgement::Judgement, privilege::asks_mock_authority},
+    proof::{Assumption, Proof},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
     input::{EnvStep, Transaction, Type},
     world::is_deployer,
 };
+use std::collections::BTreeSet;
 
 /// The most calls of a history that are tried as the cause. Heuristic.
 const MAX_SUSPECTS: usize = 4;
@@ -34,250 +32,325 @@ const SHORTEST_LOCK: u64 = 3_600;
 
 /// The last call is a holder's exit.
 pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
-    judged(lab, |lab| {
-        let proof = prove(lab, scenario)?;
-        let setup = &lab.sequence.setup;
-        let is_planned = setup == lab.harness.planned_setup(setup)
-            || lab.as_planned(scenario, |lab, planned| prove(lab, planned).is_some());
-        is_planned.then_some(Violated(proof))
+    judge_as_planned(lab, scenario, |lab, scenario, run| {
+        let holder = Some(run.last().transaction.sender).filter(|sender| is_customer(lab.harness, *sender))?;
+        let history = History::of(lab, run, scenario.last());
+        let exit = Exit { scenario, run, history: &history, holder };
+        history.steps_of(holder).find(|step| step.is_payment())?;
+        exit.after_withdrawals(lab).or_else(|| exit.after_free_call(lab))
     })
 }
 
-fn prove(lab: &mut Lab<'_>, scenario: &Scenario) -> Option<Proof> {
-    let holder = scenario.calls.last().map(|call| call.sender).filter(|sender| is_user(*sender))?;
-    let run = plain_run(lab, scenario)?;
-    let history = History::of(lab, &run, scenario.last());
-    let opening = history
-        .steps
-        .iter()
-        .position(|step| step.concerns(holder) && step.spends(step.call.sender).next().is_some())?;
-    let is_suspect = |at: &usize| {
-        let step = &history.steps[*at];
-        step.call.call.target == lab.subject.id && (step.is_free() || is_by_agent(step, holder))
-    };
-    let suspects = Vec::from_iter((opening + 1..history.steps.len()).rev().filter(is_suspect).take(MAX_SUSPECTS));
-    let proof =
-        suspects.into_iter().find_map(|fault| Shortfall::of(lab, scenario, &run, &history, fault)?.proof(lab))?;
-    Some(with_numbers(lab, &run, proof))
-}
-
-/// Whether another user makes a call that pays the holder.
-fn is_by_agent(step: &Step, holder: Address) -> bool {
-    let sender = step.call.sender;
-    sender != holder && is_user(sender) && step.gains(holder).next().is_some() && step.spends(sender).next().is_none()
-}
-
-/// An exit that pays much less than it does without the call at `fault`.
-struct Shortfall<'a> {
+/// The last call of a run, which may be a holder's exit.
+#[derive(Clone, Copy)]
+struct Exit<'a> {
     scenario: &'a Scenario,
     run: &'a Run,
-    /// The calls before the exit.
+    /// The calls before it.
     history: &'a History,
-    fault: usize,
-    /// The run without that call, or with the holder as its sender.
-    control: Run,
     holder: Address,
-    asset: Asset,
-    due: U256,
 }
 
-impl<'a> Shortfall<'a> {
-    fn of(lab: &mut Lab<'_>, scenario: &'a Scenario, run: &'a Run, history: &'a History, fault: usize) -> Option<Self> {
-        let holder = run.last().transaction.sender;
-        let mut calls = scenario.calls.clone();
-        if is_by_agent(&history.steps[fault], holder) {
-            calls[fault].sender = holder;
-        } else {
-            calls = without(&calls, |index, _| index == fault);
+impl<'a> Exit<'a> {
+    fn after_withdrawals(self, lab: &mut Lab<'_>) -> Option<Proof> {
+        let is_withdrawal = |step: &Step| {
+            let sender = step.call.sender;
+            sender != self.holder && step.gains(sender).any(|(asset, _)| !step.ledger.taken(asset, &[sender]).is_zero())
+        };
+        let others = self.history.steps.iter().filter(|step| is_withdrawal(step)).map(|step| step.call.sender);
+        let others = BTreeSet::from_iter(others);
+        if others.is_empty() || self.run.succeeded() {
+            return None;
         }
-        let control = lab.success(&Scenario::new(scenario.start.clone(), calls), &[])?;
-        let [fair, actual] = [&control, run].map(|run| History::of(lab, run, run.records.len()));
-        let (asset, due) =
-            fair.last().gains(holder).find(|(asset, due)| is_much_less(actual.last().pays(*asset, holder), *due))?;
-        let is_exit = fair.last().spends(holder).all(|spent| fair.is_receipt(spent, holder));
-        is_exit.then_some(Self { scenario, run, history, fault, control, holder, asset, due })
+        self.without(lab, |_, call| others.contains(&call.sender))?.bank_run(lab, &others)
     }
 
-    fn proof(&self, lab: &mut Lab<'_>) -> Option<Proof> {
-        let suspect = &self.history.steps[self.fault];
-        let sender = suspect.call.sender;
-        let proof = if is_by_agent(suspect, self.holder) {
-            self.of_agent(lab, sender)?
-        } else if !self.history.is_passive(self.holder) || self.has_other_outflow() {
+    fn after_free_call(self, lab: &mut Lab<'_>) -> Option<Proof> {
+        let steps = &self.history.steps;
+        let is_opening = |step: &Step| step.concerns(self.holder) && step.is_payment();
+        // A deposit of the setup comes before all steps.
+        let first = steps.iter().position(|step| is_opening(step)).map_or(0, |opening| opening + 1);
+        let is_suspect = |at: &usize| steps[*at].call.call.target == lab.subject.id && steps[*at].is_free();
+        let suspects = Vec::from_iter((first..steps.len()).rev().filter(is_suspect).take(MAX_SUSPECTS));
+        let proof = suspects
+            .into_iter()
+            .find_map(|fault| Some(self.without(lab, |at, _| at == fault)?.free_call(lab, fault)?.blaming(fault)))?;
+        Some(proof.assuming(fuzzed_setting(lab, self.run)))
+    }
+
+    /// The shortfall, if the exit pays much more without some calls.
+    fn without(self, lab: &mut Lab<'_>, is_dropped: impl Fn(usize, &Transaction) -> bool) -> Option<Shortfall<'a>> {
+        let calls = without(&self.scenario.calls, is_dropped);
+        let control = lab.success(&Scenario::new(self.scenario.start.clone(), calls), &[])?;
+        let [fair, actual] = [&control, self.run].map(|run| History::of_all(lab, run));
+        let paid = |asset| actual.last().pays(asset, self.holder);
+        let (asset, due) = fair.last().gains(self.holder).find(|(asset, due)| is_much_less(paid(*asset), *due))?;
+        let is_exit = fair.last().spends(self.holder).all(|spent| fair.is_receipt(spent, self.holder));
+        is_exit.then(|| Shortfall { exit: self, control, asset, due, paid: paid(asset) })
+    }
+
+    fn call(self) -> &'a Transaction {
+        &self.run.last().transaction
+    }
+
+    fn has_waits(self) -> bool {
+        self.scenario.calls.iter().any(|call| call.env != EnvStep::default())
+    }
+
+    fn panics_in_subject(self, lab: &Lab<'_>) -> bool {
+        panics(&self.run.last().outcome)
+            && self.run.calls.iter().all(|call| call.success || call.target == lab.subject.address)
+    }
+}
+
+/// An exit that pays much less than it does in a control.
+struct Shortfall<'a> {
+    exit: Exit<'a>,
+    control: Run,
+    asset: Asset,
+    /// What it pays in the control.
+    due: U256,
+    paid: U256,
+}
+
+impl Shortfall<'_> {
+    /// The contract has paid only recorded claims, and lacks the funds for the holder's.
+    fn bank_run(&self, lab: &mut Lab<'_>, others: &BTreeSet<Address>) -> Option<Proof> {
+        let Exit { scenario, run, history, holder } = self.exit;
+        let asset = self.asset;
+        let contract = payer(lab.runner.ledger(self.control.last()), asset)?;
+        let is_deposit =
+            |step: &Step| step.spends(holder).any(|it| it == asset) && !step.pays(asset, contract).is_zero();
+        let has_deposit =
+            history.steps_of(holder).any(|step| is_deposit(step) && !lab.subject.is_of_other_token(step.call.call));
+        let has_traded = |other: &Address| {
+            history.assets().into_iter().any(|it| it != asset && history.ledger.change(it, *other).is_negative())
+        };
+        // What an account gains over time may be a yield that nobody has funded yet.
+        let has_yield =
+            self.exit.has_waits() && others.iter().any(|other| history.ledger.change(asset, *other).is_positive());
+        if !has_deposit
+            || has_yield
+            || others.iter().any(has_traded)
+            || !account_storage::is_debited(holder, &self.control)
+        {
             return None;
-        } else if sender == self.holder {
-            self.of_own_call(lab)?
+        }
+
+        // A loan, a sweep or a setting explains the lack of funds, and so does a loss that a test's setup models.
+        let start = History::of(lab, run, 0);
+        if lab.runner.holding(&start.state, asset, contract)? < magnitude(start.ledger.change(asset, contract)) {
+            return None;
+        }
+        let is_payout = |step: &Step| step.ledger.change(asset, contract).is_negative();
+        for (step, record) in history.steps.iter().zip(&run.records).filter(|(step, _)| step.succeeded) {
+            if if is_payout(step) { !lab.pays_claim(record, asset) } else { lab.is_setting(record) } {
+                return None;
+            }
+        }
+        let mut succeeds_with = |extra| {
+            history.funded(lab, asset, contract, extra).and_then(|it| it.then(lab, self.exit.call().clone())).is_some()
+        };
+        if succeeds_with(dust(self.due)) || !succeeds_with(self.due) {
+            return None;
+        }
+
+        let first = history.steps.iter().position(|step| is_payout(step) && others.contains(&step.call.sender))?;
+        let loss = format!(
+            "After {} withdraws, the contract cannot pay the {} that it owes {}.",
+            lab.name(history.steps[first].call.sender),
+            asset.text(lab.harness, self.due),
+            lab.name(holder)
+        );
+        let (title, remedy) = ("not all users can withdraw", "The contract credits more than it receives.");
+        Some(Proof::new(scenario.clone(), Law::succeeds(), title, loss, remedy).starting(first))
+    }
+
+    /// The control lacks the free call at `fault`.
+    fn free_call(&self, lab: &mut Lab<'_>, fault: usize) -> Option<Proof> {
+        let Exit { scenario, run, history, holder } = self.exit;
+        let sender = history.steps[fault].call.sender;
+        if !history.is_passive(holder) || self.has_other_outflow() {
+            None
+        } else if sender == holder {
+            self.of_own_call(lab, fault)
         } else if is_deployer(sender) {
             // An owner may pause or block on purpose, but not by a panic.
-            let is_setting = lab.is_setting(&self.run.records[self.fault]);
-            (!is_setting && self.panics_in_subject(lab)).then(|| self.stuck(lab, self.scenario.clone()))??
+            let is_setting = lab.is_setting(&run.records[fault]);
+            (!is_setting && self.exit.panics_in_subject(lab)).then(|| self.stuck(lab, fault, scenario.clone()))?
         } else {
-            self.of_stranger(lab, sender)?
-        };
-        Some(proof.blaming(self.fault))
+            self.of_stranger(lab, fault, sender)
+        }
     }
 
     /// Whether somebody has taken funds out, as a loan or a sweep does.
     fn has_other_outflow(&self) -> bool {
-        let mut entries =
-            self.history.steps.iter().flat_map(|step| step.ledger.entries().map(|entry| (step.call.sender, entry)));
-        entries
-            .any(|(sender, (asset, account, change))| asset == self.asset && account != sender && change.is_negative())
-    }
-
-    fn panics_in_subject(&self, lab: &Lab<'_>) -> bool {
-        panics(&self.run.last().outcome)
-            && self.run.calls.iter().all(|call| call.success || call.target == lab.subject.address)
-    }
-
-    fn of_agent(&self, lab: &mut Lab<'_>, agent: Address) -> Option<Proof> {
-        let (paid, due) = self.cash_outs(lab, &[self.holder, agent], Enablers::Own)?;
-        let function = &lab.harness.calls.function(self.scenario.calls[self.fault].call).name;
-        let loss = format!("{}, when {} sends `{function}` for them.", self.in_money(lab, due - paid), lab.name(agent));
-        let (title, remedy) =
-            ("an agent's call pays less than the holder's own", "Settle the holder's account, and not the sender's.");
-        Some(Proof::new(self.scenario.clone(), self.law(lab)?, title, loss, remedy))
+        self.exit.history.steps.iter().any(|step| {
+            let mut others = step.ledger.entries().filter(|(_, account, _)| *account != step.call.sender);
+            others.any(|(asset, _, change)| asset == self.asset && change.is_negative())
+        })
     }
 
     /// The holder may lock its funds on purpose. It is a bug if the way back was open, and has closed for ever.
-    fn of_own_call(&self, lab: &mut Lab<'_>) -> Option<Proof> {
-        if self.run.succeeded() {
+    fn of_own_call(&self, lab: &mut Lab<'_>, fault: usize) -> Option<Proof> {
+        let Exit { scenario, run, history, holder } = self.exit;
+        if run.succeeded() {
             return None;
         }
-        let after_fault = History::of(lab, self.run, self.fault + 1);
-        let position = Position::of(&after_fault, self.holder);
-        let last = &self.run.last().transaction;
-        let end_time = self.history.now().saturating_add(last.env.seconds);
-        let forms = Vec::from_iter(unpaid_calls(lab, self.holder).iter().flat_map(|call| position.forms(lab, call)));
+        let after_fault = History::of(lab, run, fault + 1);
+        let position = Position::of(&after_fault, holder);
+        let last = self.exit.call();
+        let end_time = history.now().saturating_add(last.env.seconds);
+        let forms = Vec::from_iter(unpaid_calls(lab, holder).iter().flat_map(|call| position.forms(lab, call)));
         let undo = forms.into_iter().find(|form| {
-            let Ok(undone) = after_fault.then(lab, form.clone()) else { return false };
+            let Some(undone) = after_fault.then(lab, form.clone()) else { return false };
             undone.last().is_free()
-                && exit(lab, &undone, self.holder, undone.at(end_time, last)).is_some()
-                && self.history.then(lab, self.history.at(end_time, form)).is_err()
+                && exit(lab, &undone, holder, undone.at(end_time, last)).is_some()
+                && history.then(lab, history.at(end_time, form)).is_none()
         })?;
 
         // A fix lets the holder take that way before the exit.
-        let mut attack = self.scenario.clone();
-        if !self.history.steps.last().is_some_and(|step| !step.succeeded && step.call.call == undo.call) {
+        let mut attack = scenario.clone();
+        if !history.steps.last().is_some_and(|step| !step.succeeded && step.call.call == undo.call) {
             let at = attack.last();
             let wait = std::mem::take(&mut attack.calls[at].env);
             attack.calls.insert(at, Transaction { env: wait, ..undo });
         }
-        self.stuck(lab, attack)
+        self.stuck(lab, fault, attack)
     }
 
-    fn of_stranger(&self, lab: &mut Lab<'_>, stranger: Address) -> Option<Proof> {
-        let suspect = &self.history.steps[self.fault];
-        let has_role = self.history.steps.iter().any(|step| step.succeeded && step.named.contains(&stranger));
-        if !is_user(stranger) || has_role || asks_mock_authority(lab, &self.run.records[self.fault]) {
+    fn of_stranger(&self, lab: &mut Lab<'_>, fault: usize, stranger: Address) -> Option<Proof> {
+        let Exit { scenario, run, history, holder } = self.exit;
+        let suspect = &history.steps[fault];
+        let has_role = history.steps.iter().any(|step| step.succeeded && step.named.contains(&stranger));
+        if !is_user(stranger) || has_role || asks_mock_authority(lab, &run.records[fault]) || self.has_consent(lab) {
             return None;
         }
-        // Anyone may end a sale or a round, but that concerns no single holder.
-        let is_aimed = suspect.named.contains(&self.holder);
-        if !self.run.succeeded() {
-            let stuck =
-                (is_aimed || self.panics_in_subject(lab)).then(|| self.stuck(lab, self.scenario.clone())).flatten();
-            return stuck.or_else(|| is_aimed.then(|| self.lockout(lab))?);
+        // Tokens that the holder has sent by a plain transfer, and has not claimed, are a gift.
+        let own = history.steps[..fault].iter().rev().filter(|step| step.succeeded && step.call.sender == holder);
+        let is_gift =
+            |step: &Step| step.is_payment() && self.asset == Asset::Erc20(callee(&lab.harness.calls, &step.call));
+        if own.take_while(|step| step.call.call.target != lab.subject.id).any(|step| is_gift(step)) {
+            return None;
         }
-        let (paid, due) = self.cash_outs(lab, &[self.holder], Enablers::Own)?;
-        let loss =
-            format!("{}, after a call that costs {} nothing.", self.in_money(lab, due - paid), lab.name(stranger));
+        // Anyone may end a sale or a round, but that takes time or a stake, and concerns no single holder.
+        let is_aimed = suspect.named.contains(&holder);
+        let is_unprovoked = !self.exit.has_waits() && history.steps_of(stranger).all(Step::is_free);
+        let is_principal = history.ledger.change(self.asset, holder).is_negative();
+        if !run.succeeded() {
+            let is_suspicious = is_aimed || is_unprovoked && is_principal || self.exit.panics_in_subject(lab);
+            let stuck = is_suspicious.then(|| self.stuck(lab, fault, scenario.clone())).flatten();
+            return stuck.or_else(|| is_aimed.then(|| self.lockout(lab, fault))?);
+        }
+
+        let loss = self.loss(lab, Enablers::Own)?;
+        let sentence = format!(
+            "{}, after a call that costs {} nothing.",
+            loss_in_money(lab, holder, self.asset, loss),
+            lab.name(stranger)
+        );
         let (title, remedy) = (
             "anyone can lower another user's payout",
-            "Settle what the holder has earned before changing its account.",
+            "Restrict this function, or settle what the holder has earned before changing its account.",
         );
-        let function = lab.harness.calls.function(suspect.call.call);
-        let is_empty_payment = function.is_payable()
-            || numbers(&lab.harness.calls, &suspect.call).iter().any(|(field, word)| {
-                *word <= U256::ONE
-                    && matches!(field.leaf(function), Some(Type::Uint(96..)))
-                    && !self.history.steps.iter().any(|step| step.has_made(*word))
-            });
-        let proof = Proof::new(self.scenario.clone(), self.law(lab)?, title, loss, remedy);
-        Some(proof.assuming((!is_empty_payment).then_some(Assumption::Forfeit)))
+        let law = pays_in_full(lab, run, self.asset, self.due - self.paid)?;
+        let may_be_forfeit = !(is_unprovoked && is_principal || is_empty_payment(lab, history, suspect));
+        Some(
+            Proof::new(scenario.clone(), law, title, sentence, remedy)
+                .assuming(may_be_forfeit.then_some(Assumption::Forfeit)),
+        )
+    }
+
+    /// Whether the harm needs a free call of the holder that its exit does not need, such as an opt-in.
+    fn has_consent(&self, lab: &mut Lab<'_>) -> bool {
+        let Exit { scenario, history, holder, .. } = self.exit;
+        let is_own = |at: usize, call: &Transaction| {
+            call.sender == holder && history.steps.get(at).is_some_and(|step| step.is_free())
+        };
+        let calls = without(&scenario.calls, is_own);
+        calls.len() < scenario.calls.len()
+            && lab
+                .success(&Scenario::new(scenario.start.clone(), calls), &[])
+                .is_some_and(|run| !is_much_less(lab.runner.ledger(run.last()).taken(self.asset, &[holder]), self.due))
     }
 
     /// The holder's claim is still recorded, and no calls pay it.
-    fn stuck(&self, lab: &mut Lab<'_>, attack: Scenario) -> Option<Proof> {
+    fn stuck(&self, lab: &mut Lab<'_>, fault: usize, attack: Scenario) -> Option<Proof> {
+        let Exit { scenario, run, holder, .. } = self.exit;
         if !self.is_claim_shown(lab) {
             return None;
         }
-        let (paid, due) = self.cash_outs(lab, &[self.holder], Enablers::Any).filter(|(paid, due)| *paid < *due >> 1)?;
+        let loss = self.loss(lab, Enablers::Any).filter(|loss| *loss > self.due >> 1)?;
         let [cause, exit] =
-            [self.fault, self.scenario.last()].map(|at| &lab.harness.calls.function(self.scenario.calls[at].call).name);
-        let ends = if panics(&self.run.last().outcome) { "panics" } else { "reverts" };
-        let loss = format!(
+            [fault, scenario.last()].map(|at| &lab.harness.calls.function(scenario.calls[at].call).name);
+        let ends = if panics(&run.last().outcome) { "panics" } else { "reverts" };
+        let sentence = format!(
             "{}. The amount is still recorded, but after `{cause}`, `{exit}` {ends}, and no other calls pay it.",
-            self.in_money(lab, due - paid)
+            loss_in_money(lab, holder, self.asset, loss)
         );
-        Some(Proof::new(
-            attack,
-            Law::succeeds(),
-            "a deposit cannot be withdrawn",
-            loss,
-            "Keep a way out open in every state.",
-        ))
+        let (title, remedy) = ("a deposit cannot be withdrawn", "Keep a way out open in every state.");
+        Some(Proof::new(attack, Law::succeeds(), title, sentence, remedy))
     }
 
     /// The exit works again after a wait, but the same call renews the lock.
-    fn lockout(&self, lab: &mut Lab<'_>) -> Option<Proof> {
-        let (lock, last) = (&self.scenario.calls[self.fault], &self.run.last().transaction);
-        let later = self.history.now().saturating_add(last.env.seconds).saturating_add(LONGEST_LOCK);
-        exit(lab, self.history, self.holder, self.history.at(later, last))?;
-        let relocked = self.history.then(lab, self.history.at(later, lock)).ok().filter(|it| it.last().is_free())?;
-        if relocked.then(lab, Transaction { env: EnvStep::of_seconds(SHORTEST_LOCK), ..last.clone() }).is_ok() {
+    fn lockout(&self, lab: &mut Lab<'_>, fault: usize) -> Option<Proof> {
+        let Exit { scenario, history, holder, .. } = self.exit;
+        let (lock, last) = (&scenario.calls[fault], self.exit.call());
+        let later = history.now().saturating_add(last.env.seconds).saturating_add(LONGEST_LOCK);
+        exit(lab, history, holder, history.at(later, last))?;
+        let relocked = history.then(lab, history.at(later, lock)).filter(|it| it.last().is_free())?;
+        if relocked.then(lab, Transaction { env: EnvStep::of_seconds(SHORTEST_LOCK), ..last.clone() }).is_some() {
             return None;
         }
         let loss = format!(
             "{} cannot withdraw {} after this call, which costs {} nothing and can be repeated for ever.",
-            lab.name(self.holder),
+            lab.name(holder),
             self.asset.text(lab.harness, self.due),
             lab.name(lock.sender)
         );
         let (title, remedy) = ("anyone can renew another user's lock", "Let only the holder extend its lock.");
-        Some(Proof::new(self.scenario.clone(), Law::succeeds(), title, loss, remedy))
+        Some(Proof::new(scenario.clone(), Law::succeeds(), title, loss, remedy))
     }
 
-    /// Whether the entries that the exit debits in the control are no smaller in the actual history.
+    /// Whether the entries that the exit debits in the control are no smaller in the actual history, or the holder's entry with the
+    /// amount is not.
     fn is_claim_shown(&self, lab: &Lab<'_>) -> bool {
         let exit = self.control.last();
         let mut debited = exit.before.changes(&exit.after);
         debited.retain(|&(contract, slot, old, new)| {
             new < old && is_entry(slot) && (Some(contract) != self.asset.token() || contract == lab.subject.address)
         });
-        let is_own = |slot: U256| account_storage::is_keyed_by(self.holder, slot, &self.control.preimages);
+        let is_own = |slot: U256| account_storage::is_keyed_by(self.exit.holder, slot, &self.control.preimages);
+        let is_shown = |&(contract, slot, old, _): &(Address, U256, U256, U256)| {
+            self.exit.history.state.slot(contract, slot) >= old
+        };
         if debited.iter().any(|change| is_own(change.1)) {
             debited.retain(|change| is_own(change.1));
+            if debited.iter().any(|change| change.2 - change.3 == self.due && is_shown(change)) {
+                return true;
+            }
         }
-        !debited.is_empty()
-            && debited.iter().all(|&(contract, slot, old, _)| self.history.state.slot(contract, slot) >= old)
+        !debited.is_empty() && debited.iter().all(is_shown)
     }
 
-    /// All that the accounts are paid in the actual history and in the control, if that is much less.
-    fn cash_outs(&self, lab: &mut Lab<'_>, accounts: &[Address], enablers: Enablers<'_>) -> Option<(U256, U256)> {
-        let [actual, fair] = [self.run, &self.control].map(|run| History::of(lab, run, run.records.len()));
-        let fair = CashOut::patient(&fair, Enablers::Own).run(lab, &fair, accounts)?;
-        let actual = CashOut::patient(&actual, enablers).run(lab, &actual, accounts)?;
-        let is_compensated = actual.assets().into_iter().any(|other| {
-            other != self.asset
-                && !actual.is_receipt(other, self.holder)
-                && actual.ledger.net(other, accounts) > fair.ledger.net(other, accounts)
-        });
-        let [paid, due] = [actual, fair].map(|end| end.paid_since(0, self.asset, accounts));
-        (is_much_less(paid, due) && !is_compensated).then_some((paid, due))
+    /// How much less the holder is paid than in the control after it has cashed out, if that is much.
+    fn loss(&self, lab: &mut Lab<'_>, enablers: Enablers<'_>) -> Option<U256> {
+        let holder = [self.exit.holder];
+        let [actual, fair] = [self.exit.run, &self.control].map(|run| History::of_all(lab, run));
+        let fair = CashOut::patient(&fair, Enablers::Own).finish(lab, &fair, &holder)?;
+        let actual = CashOut::patient(&actual, enablers).finish(lab, &actual, &holder)?;
+        let [paid, due] = [&actual, &fair].map(|end| end.paid_since(0, self.asset, &holder));
+        (is_much_less(paid, due) && !is_compensated(&actual, &fair, &holder, self.asset)).then(|| due - paid)
     }
+}
 
-    fn in_money(&self, lab: &Lab<'_>, loss: U256) -> String {
-        format!("After cashing out: {} −{}", lab.name(self.holder), self.asset.text(lab.harness, loss))
-    }
-
-    /// The exit succeeds, and leaves the holder about as much as in the control.
-    fn law(&self, lab: &mut Lab<'_>) -> Option<Law> {
-        if !self.run.succeeded() {
-            return Some(Law::succeeds());
-        }
-        let holding = Term::holding(self.asset, self.holder);
-        let fair = holding.value(&mut lab.runner, self.control.last())?;
-        Some(Law::at_most(Term::Number(fair.saturating_sub(self.due >> 5)), holding))
-    }
+/// Whether a free call is a deposit or a transfer of next to nothing.
+fn is_empty_payment(lab: &Lab<'_>, history: &History, step: &Step) -> bool {
+    let function = lab.harness.calls.function(step.call.call);
+    function.is_payable()
+        || numbers(&lab.harness.calls, &step.call).iter().any(|(field, word)| {
+            *word <= U256::ONE
+                && matches!(field.leaf(function), Some(Type::Uint(96..)))
+                && !history.steps.iter().any(|step| step.has_made(*word))
+        })
 }

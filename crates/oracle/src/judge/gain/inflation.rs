@@ -9,12 +9,13 @@ use crate::{
         gain::{Gain, gain},
         numbers,
     },
-    experiment::{Asset, Intervention::Drop, Law, Scenario, Select, Term, magnitude},
+    experiment::{Asset, Intervention::Drop, Law, Record, Scenario, Select, Term, magnitude},
     judge::judgement::{HELD, Judgement, judged},
     proof::{Checked::Violated, Proof},
 };
-use alloy_primitives::U256;
+use alloy_primitives::{Address, U256};
 use bellwether_world::input::{CallTable, FunctionKind, Transaction};
+use std::collections::BTreeSet;
 
 const INFLATION: &str = "the first depositor can inflate the share price";
 const VIRTUAL_SHARES: &str = "Add virtual shares, or count deposits instead of reading the balance.";
@@ -32,6 +33,8 @@ pub(super) fn sandwich(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, foun
     if victim_deposit.transaction.call != first_deposit.call {
         return None;
     }
+    // A deposit of nothing buys no shares whose price could rise.
+    spent(lab.runner.ledger(&found.run.records[from]), attacker)?;
     let (asset, deposited) = spent(lab.runner.ledger(victim_deposit), victim_deposit.transaction.sender)?;
     // A payment that the contract does not credit buys no shares.
     if !account_storage::is_booked(victim_deposit, asset) {
@@ -43,6 +46,12 @@ pub(super) fn sandwich(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, foun
 
     // The gain must need both the calls that move the price and the victim's deposit.
     let price_moves = Vec::from_iter((from + 1..victim_at).filter(|at| scenario.calls[*at].call != first_deposit.call));
+    let until_victim = Scenario::new(scenario.start.clone(), scenario.calls[..=victim_at].to_vec());
+    let undisturbed = lab.success(&until_victim, &[Drop(Select::At(price_moves.clone()))]);
+    if undisturbed.is_some_and(|run| bookings(run.last(), asset) == bookings(victim_deposit, asset)) {
+        // The victim is credited the same, so no price has moved.
+        return None;
+    }
     for dropped in [price_moves, vec![victim_at]] {
         let control = lab.vary(scenario, &[Drop(Select::At(dropped))]);
         if gain(lab, &control).is_some_and(|remaining| exceeds_fee(&remaining, asset, deposited)) {
@@ -50,6 +59,13 @@ pub(super) fn sandwich(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, foun
         }
     }
     Some((INFLATION, from, VIRTUAL_SHARES))
+}
+
+/// By how much a deposit changes each slot, besides those of the deposited token.
+fn bookings(deposit: &Record, asset: Asset) -> BTreeSet<(Address, U256, U256)> {
+    let changes = deposit.before.changes(&deposit.after).into_iter();
+    let booked = changes.filter(|(contract, ..)| Some(*contract) != asset.token());
+    booked.map(|(contract, slot, old, new)| (contract, slot, new.wrapping_sub(old))).collect()
 }
 
 /// Whether a gain is too large a part of the victim's deposit to be a fee.

@@ -2,27 +2,20 @@
 //! so a control experiment must show where it comes from. This file has the controls of `profit`. Those of
 //! `ether-theft` and `reentrancy` are in [`theft`] and [`reentry`].
 
-pub(crate) mod claims;
 mod control;
-mod depositors;
+
 pub(crate) mod inflation;
 pub mod reentry;
-pub(crate) mod rounding;
+
 pub mod theft;
 
-use self::{
-    control::{Cause, is_riskless},
-    depositors::Shortfall,
-};
-use super::{
-    caveats::has_unseen_payment,
-    judgement::{HELD, Judgement, judged},
-};
+use self::control::Cause;
+use super::judgement::{HELD, Judgement, judged};
 use crate::{
     attack::{
         Lab, account_storage,
         calls::with_word,
-        effects::{callee, dust, is_plain, is_user, payer, received, spent},
+        effects::{callee, is_plain, is_user, payer, received, spent},
         exits::ids,
         gain::{Gain, gain},
         numbers,
@@ -47,8 +40,7 @@ use bellwether_world::{
 type Control = fn(&mut Lab<'_>, &Scenario, usize, &Gain) -> Option<Cause>;
 
 /// The controls that need realistic parameters, in the order in which they are tried.
-const CONTROLS: [Control; 5] =
-    [trusted_contract, price_manipulation, round_trip, inflation::sandwich, deposits_of_others];
+const CONTROLS: [Control; 4] = [trusted_contract, price_manipulation, round_trip, inflation::sandwich];
 
 /// Judges whether the last sender gains within one block. If no control explains the gain, retries with a minimized
 /// scenario.
@@ -332,36 +324,4 @@ fn price_manipulation(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found
         }
     }
     None
-}
-
-/// Whatever the attacker does, an account that only deposited could withdraw its principal before, and cannot
-/// afterwards.
-fn deposits_of_others(lab: &mut Lab<'_>, scenario: &Scenario, from: usize, found: &Gain) -> Option<Cause> {
-    let attack = &found.run.records[from..];
-    let attacker = scenario.calls[from].sender;
-    if attack.len() <= 1 || attack.iter().any(|record| record.transaction.sender != attacker) {
-        return None;
-    }
-    let shortfalls = depositors::shortfalls(lab, scenario, from, found);
-    if !shortfalls.iter().any(|shortfall| exceeds_rounding(shortfall, found.amount)) {
-        return None;
-    }
-    // If the last call pays without the others, it is a gift or a plain theft.
-    if gains_without(lab, scenario, (from..scenario.last()).collect()) {
-        return None;
-    }
-    if attack.iter().any(|record| has_unseen_payment(lab, record)) || !is_riskless(lab, scenario, from, gain) {
-        return None;
-    }
-    Some((
-        "an attacker profits from the deposits of others",
-        scenario.last(),
-        "The depositor can no longer withdraw in full. Check what these calls credit and debit.",
-    ))
-}
-
-/// Whether both the depositor's loss and the attacker's gain are more than a rounding error of the principal.
-fn exceeds_rounding(shortfall: &Shortfall, gained: U256) -> bool {
-    let lost = shortfall.had.min(shortfall.principal) - shortfall.has;
-    gained.min(lost) > dust(shortfall.principal)
 }

@@ -15,7 +15,7 @@ use crate::{
     judge::judgement::{Judgement, judged},
     proof::{Assumption, Counterfactual, Violation},
 };
-use alloy_primitives::{Address, U256};
+use alloy_primitives::{Address, Bytes, U256};
 use bellwether_evm::evm::{
     Snapshot,
     selectors::{BALANCE_OF, TRANSFER, TRANSFER_FROM},
@@ -25,7 +25,10 @@ use bellwether_world::{
     input::{Callback, CallbackAction, Transaction},
     world::users,
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    rc::Rc,
+};
 
 /// A gain below this fraction of the payout is rounding. Heuristic.
 const ROUNDING: u64 = 10_000;
@@ -87,7 +90,7 @@ fn lower_if_victim_chose_attacker(lab: &mut Lab<'_>, attack: &[Transaction]) {
 fn victim_chose_attacker(lab: &mut Lab<'_>, attack: &[Transaction]) -> Option<bool> {
     let call = attack.last()?;
     let attacker = call.callback.as_ref()?.account;
-    if call.sender == attacker || !call.names(attacker, &lab.harness.calls) {
+    if call.sender == attacker {
         return None;
     }
     let scenario = lab.scenario_of(attack.to_vec())?;
@@ -99,7 +102,19 @@ fn victim_chose_attacker(lab: &mut Lab<'_>, attack: &[Transaction]) -> Option<bo
     if gains.is_empty() || !is_paid_by_victim {
         return None;
     }
-    Some(!flatten::succeeds(lab, &scenario, vec![Transaction { callback: None, ..call.clone() }]))
+    Some(is_passed_as_contract(lab, &scenario, attacker))
+}
+
+/// Whether the last call names an account, and fails if that account has no code.
+fn is_passed_as_contract(lab: &mut Lab<'_>, scenario: &Scenario, account: Address) -> bool {
+    let call = &scenario.calls[scenario.last()];
+    if !call.names(account, &lab.harness.calls) {
+        return false;
+    }
+    let Some(run) = lab.runner.run(scenario) else { return false };
+    // An earlier callback has left code in the account.
+    let start = Rc::new(run.last().before.with_code(account, Bytes::new()));
+    lab.success(&Scenario::new(start, vec![Transaction { callback: None, ..call.clone() }]), &[]).is_none()
 }
 
 fn gains_ether(lab: &mut Lab<'_>, attack: Scenario, violation: &Violation) -> Option<Reentry> {
@@ -180,7 +195,9 @@ fn is_ahead(lab: &mut Lab<'_>, attack: &Scenario, violation: &Violation) -> Opti
                 !entries.contains(&(account, slot)) && account_storage::times_keyed(actor, slot, &run.preimages) < 2
             })
     };
-    let owns = |word: U256| Address::from_word(word.into()) == actor;
+    // The address of a contract that the caller passes is stored as a token or a callee, and not as an owner.
+    let is_callee = is_passed_as_contract(lab, attack, actor);
+    let owns = |word: U256| !is_callee && Address::from_word(word.into()) == actor;
     let all = against_all(lab, experiment, &run, |divergence| match *divergence {
         Divergence::Balance { changes: [actual, flat], .. } => actual > flat,
         Divergence::Slot { account, slot, words: [actual, flat] } if account != actor => {

@@ -1,7 +1,7 @@
 //! A gain in one payout. Gifts, prizes and trades are gains too, so a theft must either be unbounded (an intervention
 //! increases it) or leave a depositor short.
 
-use super::{control::is_riskless, depositors::shortfalls};
+use super::control::is_riskless;
 use crate::{
     attack::{
         Lab, account_storage,
@@ -19,14 +19,16 @@ use crate::{
     judge::{
         attacker::{self, StrangerPower},
         caveats,
+        funds::theft::leaves_depositor_short,
         judgement::{Judgement, first_violation, judged},
     },
     proof::{Assumption, Counterfactual, Share, Violation},
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::selectors::TRANSFER;
 use bellwether_world::{
     input::{EnvStep, FunctionKind, Origin, Transaction},
-    world::{ACTORS, is_actor, is_deployer},
+    world::{ACTORS, is_actor},
 };
 
 /// A one-off payout of less than this fraction of the funds is a caller's reward. Heuristic.
@@ -85,6 +87,9 @@ impl Attack {
         {
             return None;
         }
+        if self.is_authorized(lab) {
+            return None;
+        }
         let share = self.share(lab)?;
         let at_once = Delay(self.scenario.select(|_, _| true), EnvStep::default());
         let is_repeatable = matches!(share, Share::EachTime | Share::EachRound);
@@ -108,6 +113,27 @@ impl Attack {
         lab.record(Counterfactual::new("without the attacker's calls", compared));
         let only_first = initializer.is_some();
         Some(Theft { token: asset.token(), taken: self.gain.amount, share, only_first, attack: self.scenario.calls })
+    }
+
+    /// Whether the payer first asks the wallet that it debits. A made-up wallet agrees to anything, and a real one decides.
+    fn is_authorized(&self, lab: &Lab<'_>) -> bool {
+        let (Payout { payer, attacker, .. }, run) = (self.payout, &self.gain.run);
+        let is_made_up = |account: Address| {
+            account != attacker
+                && (lab.harness.calls.is_stand_in(account) || is_actor(account) && run.end().has_code(account))
+        };
+        let is_debited = |account: Address| {
+            let changes = account_storage::changes(account, &run.last().before, run);
+            changes.iter().any(|(contract, old, new)| *contract == payer && new < old)
+        };
+        let payment = run
+            .calls
+            .iter()
+            .position(|node| node.depth > 0 && (node.target == attacker || node.selector() == Some(TRANSFER)));
+        run.calls[..payment.unwrap_or(0)].iter().any(|node| {
+            let is_question = node.success && node.caller == payer && node.selector().is_some();
+            is_question && is_made_up(node.target) && is_debited(node.target)
+        })
     }
 
     /// Whether one call without arguments takes ether that came with calls that take arguments, store nothing and log nothing.
@@ -253,8 +279,7 @@ impl Attack {
 
     /// Whether a user can withdraw its whole deposit without the attack, and gets less after it.
     fn blocks_exit(&self, lab: &mut Lab<'_>) -> bool {
-        let all = shortfalls(lab, &self.scenario, self.first, &self.gain);
-        let is_blocked = all.iter().any(|it| !is_deployer(it.depositor) && it.had == it.principal);
+        let is_blocked = leaves_depositor_short(lab, &self.gain.run, self.first, self.payout.asset);
         if is_blocked {
             lab.assume(Assumption::BoundedTheft);
         }

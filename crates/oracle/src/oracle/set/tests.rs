@@ -64,7 +64,15 @@ fn finds(oracle: &'static Judge, value: u64) -> bool {
     let target = CallTarget::Account(CONTRACT, Bytes::new());
     let outcome = executor.execute(
         &state,
-        &Call { sender: SENDER, target, value: U256::from(value), moment: NOW, gas_limit: None, scripted: None },
+        &Call {
+            sender: SENDER,
+            target,
+            value: U256::from(value),
+            moment: NOW,
+            gas_limit: None,
+            is_batched: false,
+            scripted: None,
+        },
     );
     let violations = set.judge(&executor, &outcome);
     executor.commit();

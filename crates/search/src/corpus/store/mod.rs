@@ -167,12 +167,6 @@ impl CorpusStore {
         self.writer.give(Order::Keep { key: key.clone(), kind: Kind::Entry, slot: None, text });
     }
 
-    /// Deletes a saved sequence.
-    pub fn release(&self, key: &Key, calls: &CallTable, sequence: &Sequence) {
-        let slot = folder::name_of(&record::entry(key, calls, sequence));
-        self.writer.give(Order::Release { key: key.clone(), kind: Kind::Entry, slot });
-    }
-
     /// Ends the replay of the loaded sequences. Deletes each sequence that was not saved again, since it adds no
     /// coverage.
     pub fn settle(&self, key: &Key) {

@@ -123,18 +123,17 @@ fn entry_file_has_one_call_per_line() {
 }
 
 #[test]
-fn released_and_unrenewed_entries_are_deleted() {
+fn unrenewed_entries_are_deleted() {
     let folder = TempDir::new().unwrap();
     let interface = interface();
     let kept = fill(folder.path(), 0..4);
     let (archive, _) = open(folder.path());
     assert_eq!(archive.load(&key(), &interface).sequences.len(), 4);
-    archive.release(&key(), &interface, &kept[0]);
     archive.keep(&key(), &interface, &kept[1]);
     let new = drawn(&interface, 99);
     archive.keep(&key(), &interface, &new);
     archive.flush();
-    assert_eq!(names(&corpus(folder.path())).len(), 4);
+    assert_eq!(names(&corpus(folder.path())).len(), 5);
     archive.settle(&key());
     archive.flush();
     assert_eq!(texts(&sequences(folder.path())), texts(&[kept[1].clone(), new]));
@@ -272,18 +271,13 @@ fn concurrent_stores_lose_nothing() {
     let folder = TempDir::new().unwrap();
     let path = folder.path();
     let kept: Vec<Sequence> = std::thread::scope(|scope| {
-        // Both save some of the same sequences, and read while the other one writes and deletes.
-        let half = |seeds: std::ops::Range<u64>, gone: std::ops::Range<u64>| {
+        // Both save some of the same sequences, and read while the other one writes.
+        let half = |seeds: std::ops::Range<u64>| {
             scope.spawn(move || {
                 let (archive, warnings) = open(path);
                 let interface = interface();
-                for seed in gone.clone() {
+                for seed in seeds.clone() {
                     archive.keep(&key(), &interface, &drawn(&interface, seed));
-                }
-                archive.flush();
-                for (seed, gone) in seeds.clone().zip(gone.cycle()) {
-                    archive.keep(&key(), &interface, &drawn(&interface, seed));
-                    archive.release(&key(), &interface, &drawn(&interface, gone));
                     archive.hurry();
                     archive.load(&key(), &interface);
                 }
@@ -292,7 +286,7 @@ fn concurrent_stores_lose_nothing() {
                 seeds.map(|seed| drawn(&interface, seed)).collect::<Vec<_>>()
             })
         };
-        let halves = [half(0..60, 1_000..1_020), half(30..90, 1_010..1_030)];
+        let halves = [half(0..60), half(30..90)];
         halves.into_iter().flat_map(|half| half.join().unwrap()).collect()
     });
     let there = texts(&sequences(path));

@@ -264,7 +264,9 @@ impl IncrementalCompiler {
         self.needs_via_ir.append(&mut compilation.too_deep);
         (backlog.tests, backlog.production) = compilation.uncached.drain(..).partition(|file| tests.contains(&file.id));
         self.defer(&mut compilation, &mut backlog, &(&tests | &rest));
-        let built = production_names.into_iter().filter(|name| !compilation.later.contains(*name));
+        let awaits_download = |name: &str| compilation.pending.values().any(|files| files.contains(name));
+        let built =
+            production_names.into_iter().filter(|name| !compilation.later.contains(*name) && !awaits_download(name));
         self.later.clone_from(&compilation.later);
         self.built.extend(built.map(str::to_owned));
 

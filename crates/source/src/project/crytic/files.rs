@@ -18,8 +18,11 @@ use std::{
     sync::Arc,
 };
 
+/// A larger file is not read in order to find out whether it is a configuration.
+const MAX_UNNAMED_BYTES: u64 = 32 << 10;
+
 /// The tool that a file configures, if its name mentions one: `echidna.yaml`, `VaultEchidna.yml`, `echidna/config.yaml`, `medusa.json`.
-pub(in crate::project) fn tool_of(file: &Path) -> Option<Tool> {
+pub(super) fn tool_of(file: &Path) -> Option<Tool> {
     let mentions =
         |path: &Path, tool| path.file_name().is_some_and(|name| name.to_string_lossy().to_lowercase().contains(tool));
     let is_echidna = || file.ancestors().take(2).any(|path| mentions(path, "echidna"));
@@ -32,14 +35,38 @@ pub(in crate::project) fn tool_of(file: &Path) -> Option<Tool> {
     }
 }
 
+/// The tool that a file configures, by its name or else by its keys.
+pub(in crate::project) fn tool_by_name_or_keys(file: &Path, name: &Path) -> Option<Tool> {
+    tool_of(name).or_else(|| {
+        let is_yaml = match file.extension()?.to_str()? {
+            "yaml" | "yml" => true,
+            "json" => false,
+            _ => return None,
+        };
+        fs::metadata(file).ok().filter(|metadata| metadata.len() <= MAX_UNNAMED_BYTES)?;
+        let text = document::read(file).ok()?;
+        if !is_yaml {
+            let is_medusa = DocumentNode::from_json_text(&text).ok()?.at("fuzzing.targetContracts").is_some();
+            return is_medusa.then_some(Tool::Medusa);
+        }
+        let node = DocumentNode::from_yaml(&text).ok()?;
+        let known =
+            Vec::from_iter(node.entries().iter().filter(|(key, _)| echidna::KEYS.names().any(|name| name == key)));
+        // Keys such as `timeout` and `format` occur in any tool's file.
+        let is_telling = known.iter().any(|(key, _)| key.contains(char::is_uppercase));
+        (is_telling && 2 * known.len() > node.entries().len()).then_some(Tool::Echidna)
+    })
+}
+
 /// The configuration files in the root, and in the folders between it and the `sources`. Shorter paths come first.
 pub(in crate::project) fn find(root: &Path, sources: &[PathBuf]) -> Vec<(PathBuf, Tool)> {
     let folders =
         sources.iter().flat_map(|source| source.ancestors().skip(1).take_while(|ancestor| ancestor.starts_with(root)));
     let folders: BTreeSet<&Path> = folders.chain([root]).collect();
     let files = folders.into_iter().flat_map(fs::read_dir).flatten().flatten().map(|entry| entry.path());
-    let mut found: Vec<_> =
-        files.filter_map(|file| tool_of(file.strip_prefix(root).ok()?).map(|tool| (file, tool))).collect();
+    let mut found: Vec<_> = files
+        .filter_map(|file| tool_by_name_or_keys(&file, file.strip_prefix(root).ok()?).map(|tool| (file, tool)))
+        .collect();
     found.sort_by_cached_key(|(file, _)| (file.as_os_str().len(), file.clone()));
     found
 }

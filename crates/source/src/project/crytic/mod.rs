@@ -8,5 +8,5 @@ mod model;
 mod tests;
 
 pub use echidna::HARNESS_ADDRESS;
-pub(super) use files::{at_root, find, read, tool_of};
+pub(super) use files::{at_root, find, read, tool_by_name_or_keys};
 pub use model::{CALL_GAS, CryticConfig, DEPLOYER, SENDERS, Tool};

@@ -1,4 +1,8 @@
-use super::{CryticConfig, SENDERS, Tool, echidna, files::parse, medusa, tool_of};
+use super::{
+    CryticConfig, SENDERS, Tool, echidna,
+    files::{parse, tool_of},
+    medusa,
+};
 use alloy_primitives::U256;
 use rand::{SeedableRng, seq::IndexedRandom};
 use rand_chacha::ChaCha8Rng;
@@ -27,7 +31,7 @@ fn wrong_and_unsupported_keys_are_named_and_keep_the_default() {
         (Tool::Medusa, r#"{"fuzzing": {"_note": 1, "senderAddresses": ["alice"]}}"#, "`fuzzing.senderAddresses`"),
     ] {
         let (config, warnings) = read(text, tool);
-        assert!(matches!(&warnings[..], [only] if only.starts_with(key)), "{warnings:?}");
+        std::assert_matches!(&warnings[..], [only] if only.starts_with(key));
         assert_eq!(config, CryticConfig::defaults(tool));
     }
 }

@@ -108,7 +108,7 @@ fn solc_by_version_range_or_path_and_by_its_older_name() {
     let (tree, project) = with("[profile.default]\nsolc = './bin/solc'");
     assert_eq!(project.compiler.solc, Some(SolcChoice::Path(tree.path("bin/solc"))));
     let (_, project) = with("[profile.default]\nsolc = '^0.8.20'");
-    assert!(matches!(project.compiler.solc, Some(SolcChoice::Requirement(_))));
+    std::assert_matches!(project.compiler.solc, Some(SolcChoice::Requirement(_)));
     let (_, project) = with("[profile.default]\nsolc_version = '0.8.20'\nauto_detect_solc = false");
     assert_eq!(project.compiler.solc, Some(SolcChoice::Version(Version::new(0, 8, 20))));
     let (_, project) = with("[profile.default]\nsolc_version = '0.8.20'\nsolc = '0.8.21'");

@@ -143,7 +143,7 @@ fn shorthand_later_assignments_and_imports_apply() {
     assert_eq!((&project.compiler.solc, project.compiler.evm_version), (&pinned(8, 28), Some(EvmVersion::Cancun)));
     assert_eq!(tree.show(&project.sources), ["src"]);
     let warnings = tree.show_warnings(&project);
-    assert!(matches!(&warnings[..], [only] if only.starts_with("config/compilers.js:2: `solidity.settings.viaIr`")));
+    std::assert_matches!(&warnings[..], [only] if only.starts_with("config/compilers.js:2: `solidity.settings.viaIr`"));
     assert_eq!(tree.load_with(&[("SOLC", "0.8.30")]).compiler.solc, pinned(8, 30));
 }
 
@@ -195,7 +195,7 @@ fn solidity_tests_have_their_own_settings() {
         (chain.timestamp, chain.initial_balance.to::<u8>(), project.test_config.fail_on_revert),
         (1700, 255, true)
     );
-    assert!(matches!(&tree.show_warnings(&project)[..], [only] if only.contains("`test.solidity.isolate`")));
+    std::assert_matches!(&tree.show_warnings(&project)[..], [only] if only.contains("`test.solidity.isolate`"));
 }
 
 #[test]

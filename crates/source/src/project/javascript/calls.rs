@@ -2,12 +2,12 @@
 
 use super::{
     evaluator::Evaluator,
-    heap::Closure,
+    heap::{Body, Closure},
     statements::Flow,
     value::{Cause, Value, not_evaluated},
 };
 use oxc_ast::ast::{
-    Argument, ArrowFunctionExpression, CallExpression, FormalParameters, Function, FunctionBody, NewExpression,
+    Argument, ArrowFunctionBody, ArrowFunctionExpression, CallExpression, FormalParameters, Function, NewExpression,
 };
 
 /// Methods of Hardhat's task builders, whose callbacks run only after the configuration is loaded.
@@ -16,23 +16,21 @@ const DEFERRED: [&str; 2] = ["setAction", "setInlineAction"];
 impl<'a> Evaluator<'a> {
     pub(super) fn function(&mut self, function: &'a Function<'a>) -> Value {
         match &function.body {
-            Some(body) if !function.generator => self.closure(&function.params, body, None),
+            Some(body) if !function.generator => self.closure(&function.params, Body::Block(body), false),
             _ => self.unsupported(),
         }
     }
 
     pub(super) fn arrow_function(&mut self, arrow: &'a ArrowFunctionExpression<'a>) -> Value {
-        self.closure(&arrow.params, &arrow.body, Some(arrow))
+        let body = match &arrow.body {
+            ArrowFunctionBody::FunctionBody(block) => Body::Block(block),
+            expression => Body::Expression(expression.to_expression()),
+        };
+        self.closure(&arrow.params, body, true)
     }
 
-    fn closure(
-        &mut self,
-        parameters: &'a FormalParameters<'a>,
-        body: &'a FunctionBody<'a>,
-        arrow: Option<&'a ArrowFunctionExpression<'a>>,
-    ) -> Value {
-        let (result, is_arrow) = (arrow.and_then(ArrowFunctionExpression::get_expression), arrow.is_some());
-        self.closures.push(Closure { parameters, body, result, is_arrow, scope: self.scope, file: self.file });
+    fn closure(&mut self, parameters: &'a FormalParameters<'a>, body: Body<'a>, is_arrow: bool) -> Value {
+        self.closures.push(Closure { parameters, body, is_arrow, scope: self.scope, file: self.file });
         Value::Function(self.closures.len() - 1)
     }
 
@@ -158,9 +156,9 @@ impl<'a> Evaluator<'a> {
                 let array = this.new_array(arguments.iter().skip(parameters.len()).cloned());
                 this.bind(&rest.rest.argument, Value::Object(array), false);
             }
-            match closure.result {
-                Some(result) => this.expression(result),
-                None => match this.body(&closure.body.statements) {
+            match closure.body {
+                Body::Expression(result) => this.expression(result),
+                Body::Block(block) => match this.body(&block.statements) {
                     Flow::Return(value) => value,
                     Flow::MayReturn(cause) => cause.assume(None),
                     _ => Value::Undefined,

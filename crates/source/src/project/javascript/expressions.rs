@@ -4,9 +4,10 @@ use super::{evaluator::Evaluator, operators, value::Value};
 use oxc_ast::ast::{
     ArrayExpression, ArrayExpressionElement, AssignmentExpression, AssignmentTarget, AssignmentTargetMaybeDefault,
     AssignmentTargetProperty, BinaryOperator, BindingPattern, ChainElement, Expression, LogicalOperator,
-    MemberExpression, ObjectExpression, ObjectPropertyKind, PropertyKey, PropertyKind, SimpleAssignmentTarget,
-    TemplateLiteral, UnaryOperator, UpdateOperator,
+    MemberExpression, ObjectExpression, ObjectMethodKind, ObjectPropertyKind, PropertyKey, SimpleAssignmentTarget,
+    StringLiteral, TemplateLiteral, UnaryOperator, UpdateOperator,
 };
+use oxc_ast::match_expression;
 use oxc_span::GetSpan;
 
 /// The target of an assignment.
@@ -29,11 +30,11 @@ impl<'a> Evaluator<'a> {
             Expression::NullLiteral(_) => Value::Null,
             Expression::NumericLiteral(it) => Value::Number(it.value),
             Expression::BigIntLiteral(it) => it.value.parse().map_or_else(|_| self.unsupported(), Value::BigInt),
-            Expression::StringLiteral(it) => Value::text(&it.value),
+            Expression::StringLiteral(it) => self.string(it),
             Expression::TemplateLiteral(it) => self.template(it),
             Expression::Identifier(it) => self.variable(&it.name),
             Expression::ThisExpression(_) => self.variable("this"),
-            Expression::MetaProperty(_) => Value::External("import.meta".into()),
+            Expression::ImportMeta(_) => Value::External("import.meta".into()),
             Expression::ArrayExpression(it) => self.array(it),
             Expression::ObjectExpression(it) => self.object(it),
             Expression::FunctionExpression(it) => self.function(it),
@@ -139,10 +140,16 @@ impl<'a> Evaluator<'a> {
         self.or_else(value, |value| *value == Value::Undefined, |this| this.expression(default))
     }
 
+    /// A string with a lone surrogate is not evaluated.
+    pub(super) fn string(&self, literal: &StringLiteral<'a>) -> Value {
+        literal.value.as_str().map_or_else(|| self.unsupported(), Value::text)
+    }
+
     fn template(&mut self, template: &'a TemplateLiteral<'a>) -> Value {
         let mut parts = Vec::new();
         for (at, quasi) in template.quasis.iter().enumerate() {
-            parts.push(Value::text(quasi.value.cooked.as_ref().unwrap_or(&quasi.value.raw)));
+            let text = quasi.value.cooked.and_then(|text| text.as_str());
+            parts.push(text.map_or_else(|| self.unsupported(), Value::text));
             parts.extend(template.expressions.get(at).map(|expression| self.expression(expression)));
         }
         self.concatenate(&parts)
@@ -174,8 +181,15 @@ impl<'a> Evaluator<'a> {
                 }
                 ObjectPropertyKind::ObjectProperty(property) => {
                     let key = this.key(&property.key);
-                    let is_plain = property.kind == PropertyKind::Init;
-                    let value = if is_plain { this.expression(&property.value) } else { this.unsupported() };
+                    let value = this.expression(&property.value);
+                    this.set(&Value::Object(object), &key, Some(value));
+                }
+                ObjectPropertyKind::MethodProperty(method) => {
+                    let key = this.key(&method.key);
+                    let value = match method.kind {
+                        ObjectMethodKind::Method => this.function(&method.value),
+                        ObjectMethodKind::Get | ObjectMethodKind::Set => this.unsupported(),
+                    };
                     this.set(&Value::Object(object), &key, Some(value));
                 }
             });
@@ -184,10 +198,13 @@ impl<'a> Evaluator<'a> {
     }
 
     fn key(&mut self, key: &'a PropertyKey<'a>) -> Value {
-        match (key, key.as_expression()) {
-            (PropertyKey::StaticIdentifier(it), _) => Value::text(&it.name),
-            (_, Some(expression)) => self.expression(expression),
-            (_, None) => self.unsupported(),
+        match key {
+            PropertyKey::StaticIdentifier(it) => Value::text(&it.name),
+            PropertyKey::StaticStringLiteral(it) => self.string(it),
+            PropertyKey::StaticNumericLiteral(it) => Value::Number(it.value),
+            PropertyKey::StaticBigIntLiteral(it) => Value::text(&it.value),
+            PropertyKey::PrivateIdentifier(_) => self.unsupported(),
+            computed @ match_expression!(PropertyKey) => self.expression(computed.to_expression()),
         }
     }
 
@@ -260,7 +277,9 @@ impl<'a> Evaluator<'a> {
                 AssignmentTarget::ArrayAssignmentTarget(pattern) => {
                     for (index, element) in pattern.elements.iter().enumerate() {
                         let item = this.get(&value, &index.to_string());
-                        element.iter().for_each(|element| this.assign_with_default(element, item.clone()));
+                        if let Some(target) = element.as_assignment_target_maybe_default() {
+                            this.assign_with_default(target, item);
+                        }
                     }
                     &pattern.rest
                 }
@@ -327,7 +346,9 @@ impl<'a> Evaluator<'a> {
             BindingPattern::ArrayPattern(it) => {
                 for (index, element) in it.elements.iter().enumerate() {
                     let item = this.get(&value, &index.to_string());
-                    element.iter().for_each(|element| this.bind(element, item.clone(), is_var));
+                    if let Some(pattern) = element.as_binding_pattern() {
+                        this.bind(pattern, item, is_var);
+                    }
                 }
                 if let Some(rest) = &it.rest {
                     let (items, cause) = this.items(&value);

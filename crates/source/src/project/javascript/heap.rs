@@ -83,12 +83,17 @@ impl Object {
 #[derive(Clone, Copy)]
 pub(super) struct Closure<'a> {
     pub(super) parameters: &'a FormalParameters<'a>,
-    pub(super) body: &'a FunctionBody<'a>,
-    /// The body of `() => value`.
-    pub(super) result: Option<&'a Expression<'a>>,
+    pub(super) body: Body<'a>,
     pub(super) is_arrow: bool,
     pub(super) scope: usize,
     pub(super) file: usize,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Body<'a> {
+    Block(&'a FunctionBody<'a>),
+    /// The body of `() => value`.
+    Expression(&'a Expression<'a>),
 }
 
 /// The state of a yargs parser.

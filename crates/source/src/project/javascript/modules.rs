@@ -11,6 +11,7 @@ use oxc_ast::ast::{
     Declaration, ExportDefaultDeclarationKind, ImportDeclaration, ImportDeclarationSpecifier, ModuleDeclaration,
     Program, Statement, TSImportEqualsDeclaration, TSModuleReference,
 };
+use oxc_span::GetSpan;
 use std::path::{Path, PathBuf};
 
 /// The maximum number of modules to load. Heuristic.
@@ -124,20 +125,32 @@ impl<'a> Evaluator<'a> {
         self.body(&program.body);
         // Named exports are live bindings, so they have their variables' last values.
         for statement in &program.body {
-            let Statement::ExportNamedDeclaration(export) = statement else { continue };
-            self.at(export.span, |this| {
-                for name in export.declaration.iter().flat_map(declared_names) {
-                    this.add_export(name, this.variable(name));
+            if let Some(declaration) = statement.as_module_declaration() {
+                self.at(statement.span(), |this| this.export_names(declaration));
+            }
+        }
+    }
+
+    fn export_names(&mut self, declaration: &'a ModuleDeclaration<'a>) {
+        match declaration {
+            ModuleDeclaration::ExportDeclaration(export) => {
+                for name in declared_names(&export.declaration) {
+                    self.add_export(name, self.variable(name));
                 }
-                let source = export.source.as_ref().map(|source| this.require(&Value::text(&source.value)));
+            }
+            ModuleDeclaration::ExportNamedDeclaration(export) => {
                 for specifier in &export.specifiers {
-                    let value = match &source {
-                        Some(exports) => this.imported(exports, &specifier.local.name()),
-                        None => this.variable(&specifier.local.name()),
-                    };
-                    this.add_export(&specifier.exported.name(), value);
+                    self.add_export(&specifier.exported.name(), self.variable(&specifier.local.name()));
                 }
-            });
+            }
+            ModuleDeclaration::ExportFromDeclaration(export) => {
+                let exports = self.require(&self.string(&export.source));
+                for specifier in &export.specifiers {
+                    let value = self.imported(&exports, &specifier.local.name());
+                    self.add_export(&specifier.exported.name(), value);
+                }
+            }
+            _ => {}
         }
     }
 
@@ -145,7 +158,7 @@ impl<'a> Evaluator<'a> {
         if import.import_kind.is_type() {
             return;
         }
-        let exports = self.require(&Value::text(&import.source.value));
+        let exports = self.require(&self.string(&import.source));
         for specifier in import.specifiers.iter().flatten() {
             let (local, value) = match specifier {
                 ImportDeclarationSpecifier::ImportSpecifier(it) => {
@@ -163,14 +176,14 @@ impl<'a> Evaluator<'a> {
     /// TypeScript's `import name = require("…")`.
     pub(super) fn import_equals(&mut self, import: &'a TSImportEqualsDeclaration<'a>) {
         if let TSModuleReference::ExternalModuleReference(module) = &import.module_reference {
-            let exports = self.require(&Value::text(&module.expression.value));
+            let exports = self.require(&self.string(&module.expression));
             self.declare(import.id.name.as_str(), exports);
         }
     }
 
     pub(super) fn export(&mut self, declaration: &'a ModuleDeclaration<'a>) {
         match declaration {
-            ModuleDeclaration::ExportNamedDeclaration(it) => it.declaration.iter().for_each(|it| self.declaration(it)),
+            ModuleDeclaration::ExportDeclaration(it) => self.declaration(&it.declaration),
             ModuleDeclaration::ExportDefaultDeclaration(it) => {
                 let value = match (&it.declaration, it.declaration.as_expression()) {
                     (ExportDefaultDeclarationKind::FunctionDeclaration(function), _) => {
@@ -183,7 +196,7 @@ impl<'a> Evaluator<'a> {
                 self.add_export("default", value);
             }
             ModuleDeclaration::ExportAllDeclaration(it) => {
-                let source = self.require(&Value::text(&it.source.value));
+                let source = self.require(&self.string(&it.source));
                 match (&it.exported, self.own_exports()) {
                     (Some(name), _) => self.add_export(&name.name(), source),
                     (None, Value::Object(exports)) => {

@@ -86,17 +86,17 @@ pub(super) fn parse<'a>(
     let (syntax, errors) = stacker::grow(MIN_STACK + text.len() * STACK_PER_BYTE, || {
         if path.extension().is_some_and(|extension| extension == "json") {
             match parser.parse_expression() {
-                Ok(expression) => (Some(Syntax::Json(allocator.alloc(expression))), Vec::new()),
+                Ok(expression) => (Some(Syntax::Json(allocator.alloc(expression))), Default::default()),
                 Err(errors) => (None, errors),
             }
         } else {
             let parsed = parser.parse();
             let script = Syntax::Script(allocator.alloc(parsed.program));
-            ((!parsed.panicked).then_some(script), parsed.errors)
+            ((!parsed.fatal_error).then_some(script), parsed.diagnostics)
         }
     });
     let error = errors.first().map(|error| {
-        let offset = error.labels.iter().flatten().map(|label| label.offset()).max();
+        let offset = error.labels.iter().map(|label| label.offset() as usize).max();
         (offset.unwrap_or(0), error.message.to_string())
     });
     (syntax, error)

@@ -53,7 +53,7 @@ impl<'a> Evaluator<'a> {
         self.spend(statements.len() / 8);
         for statement in statements {
             let declaration = match statement {
-                Statement::ExportNamedDeclaration(export) => export.declaration.as_ref(),
+                Statement::ExportDeclaration(export) => Some(&export.declaration),
                 other => other.as_declaration(),
             };
             if let Some(Declaration::FunctionDeclaration(function)) = declaration {
@@ -160,7 +160,9 @@ impl<'a> Evaluator<'a> {
                 for member in &it.body.members {
                     let value = member.initializer.as_ref().map(|value| self.expression(value));
                     let value = value.unwrap_or_else(|| self.unsupported());
-                    self.write(object, member.id.static_name().as_str().into(), value, self.line);
+                    if let Some(name) = member.id.static_name().as_str() {
+                        self.write(object, name.into(), value, self.line);
+                    }
                 }
                 self.declare(it.id.name.as_str(), Value::Object(object));
             }

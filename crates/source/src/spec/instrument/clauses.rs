@@ -153,6 +153,10 @@ fn inner_atoms<'a>(expression: &'a Expression, role: Role, visit: &mut dyn FnMut
             }
         }
         Expression::Call(callee, _) if ["type", "abi.decode"].contains(&callee.to_string().as_str()) => {}
+        // The call is only pretended.
+        Expression::Call(callee, arguments) if callee.name() == Some("$withdrawable") => {
+            arguments.first().into_iter().for_each(|account| atoms(account, role, visit));
+        }
         _ if expression.summed().is_some() => {
             if let Some(it) = expression.summed() {
                 inner_atoms(it, role, visit);

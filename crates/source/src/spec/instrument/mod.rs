@@ -11,6 +11,7 @@ mod additions;
 mod clauses;
 mod edits;
 mod functions;
+mod history;
 mod imports;
 mod initialization;
 mod numbers;

@@ -4,6 +4,7 @@ use super::{
     additions::{Additions, finish},
     edits::{Code, Edits, Location, Probe, Rewritten},
     functions::{self, Around},
+    history::{ENTRY, KEY, WORD},
     imports::{ALIAS, ForeignTypes},
     numbers::WHOLE,
     scope::{InOld, Result, Scope, Stop, Value, Variable, all, invalid},
@@ -100,7 +101,9 @@ impl<'a> Pass<'a> {
         }
         let is_contract = matches!(kind, ContractKind::Contract | ContractKind::Abstract);
         match (target, &annotation.kind) {
-            (Target::Contract, Kind::Define { .. } | Kind::Const { .. }) if kind != ContractKind::Interface => {
+            (Target::Contract, Kind::Define { .. } | Kind::Const { .. } | Kind::Ghost { .. })
+                if kind != ContractKind::Interface =>
+            {
                 self.define(host, annotation)
             }
             (
@@ -119,9 +122,10 @@ impl<'a> Pass<'a> {
                 all(Vec::from_iter(targets).into_iter().map(|derived| self.on_contract(derived, annotation)).collect())
                     .map(drop)
             }
-            (Target::Function(node), Kind::Outcome(..) | Kind::IfSucceeds(_) | Kind::Require(_) | Kind::Try(_)) => {
-                self.on_function(host, annotation, node)
-            }
+            (
+                Target::Function(node),
+                Kind::Outcome(..) | Kind::IfSucceeds(_) | Kind::Update(..) | Kind::Require(_) | Kind::Try(_),
+            ) => self.on_function(host, annotation, node),
             (Target::Variable(node), Kind::IfUpdated(_) | Kind::IfAssigned(..)) => {
                 self.on_variable(host, annotation, node)
             }
@@ -130,11 +134,11 @@ impl<'a> Pass<'a> {
                 let routine = self.routine(annotation, writer, &scope, Operation::Check)?;
                 self.around_statement(host, &routine, &visit, &names(&visit))
             }
-            (_, Kind::Invariant(_) | Kind::Define { .. } | Kind::Const { .. }) => {
+            (_, Kind::Invariant(_) | Kind::Define { .. } | Kind::Const { .. } | Kind::Ghost { .. }) => {
                 invalid("it must stand before a contract")
             }
             (_, Kind::IfUpdated(_) | Kind::IfAssigned(..)) => invalid("it must stand before a state variable"),
-            (_, Kind::Outcome(..)) => invalid("it must stand before a function"),
+            (_, Kind::Outcome(..) | Kind::Update(..)) => invalid("it must stand before a function"),
             (_, Kind::Assert(_) | Kind::Let(..)) => invalid("it must stand before a statement"),
             _ => invalid("it must stand before a contract, a function or a statement"),
         }
@@ -152,11 +156,14 @@ impl<'a> Pass<'a> {
         hosts[host].lineage.iter().filter_map(move |id| hosts.iter().enumerate().find(|(_, it)| it.id == *id))
     }
 
-    /// A writer for an annotation in a contract, and the scope of that contract's `#define` and `#const`.
+    /// A writer for an annotation in a contract, and the scope of that contract's `#define`, `#const` and `#ghost`.
     fn writer(&mut self, host: usize, annotation: &Annotation) -> (Writer<'a>, Scope<'a>) {
         self.uses.insert((self.hosts[host].file, annotation.id));
         let mut writer = Writer::new(annotation.id, self.files, (self.hosts, host), self.types);
-        writer.allows_old = matches!(annotation.kind, Kind::IfSucceeds(_) | Kind::IfUpdated(_) | Kind::IfAssigned(..));
+        writer.allows_old = matches!(
+            annotation.kind,
+            Kind::IfSucceeds(_) | Kind::IfUpdated(_) | Kind::IfAssigned(..) | Kind::Update(..)
+        );
         let mut scope = Scope::default();
         for (_, base) in self.bases(host) {
             writer.has_own_sum |= base
@@ -168,11 +175,28 @@ impl<'a> Pass<'a> {
                 .iter()
                 .filter(|annotation| annotation.anchor == base.span.start && !base.runtime.is_free)
             {
-                let (Kind::Define { name, .. } | Kind::Const { name, .. }) = &definition.kind else { continue };
+                let (Kind::Define { name, .. } | Kind::Const { name, .. } | Kind::Ghost { name, .. }) =
+                    &definition.kind
+                else {
+                    continue;
+                };
                 let value = |alias: &str| match self.errors.contains_key(&definition.id) {
                     true => invalid(format!("the definition of `{name}` has an error")),
                     false => Ok(Value::untyped(format!("{}${alias}", base.runtime.prefix))),
                 };
+                if let Kind::Ghost { key, .. } = &definition.kind {
+                    let (read, suffixes) = match key {
+                        Some(_) => (
+                            invalid(format!("`{name}` is a ghost mapping; name one of its entries")),
+                            &[KEY, WORD, ENTRY][..],
+                        ),
+                        None => (value(&format!("{name}()")), &[KEY, WORD][..]),
+                    };
+                    let functions = suffixes.iter().map(|suffix| format!("{name}{suffix}"));
+                    scope.variables.push(Variable::alias(name, read));
+                    scope.variables.extend(functions.map(|it| Variable::alias(&it, value(&it))));
+                    continue;
+                }
                 let twin = has_twin(&definition.kind).then(|| format!("{name}{WHOLE}"));
                 scope.variables.extend([name].into_iter().chain(&twin).map(|it| Variable::alias(it, value(it))));
             }
@@ -205,6 +229,7 @@ impl<'a> Pass<'a> {
                 });
                 (Ok(()), format!("{ty} internal constant {prefix}${name} = {code};\n"))
             }
+            Kind::Ghost { name, key, ty } => (Ok(()), writer.ghost(name, key.as_deref(), ty)?),
             Kind::Define { name, parameters, returns, body } => {
                 let parameters = Vec::from_iter(
                     parameters.iter().map(|(ty, name)| writer.variable(name, ty.clone(), None, InOld::Same)),
@@ -257,6 +282,7 @@ impl<'a> Pass<'a> {
                 let broken = writer.signal(Operation::Broken, 0, "0");
                 (writer.code(condition, scope).map(|code| format!("if (!({code})) {broken}")), Operation::Assume)
             }
+            Kind::Update(target, value) => (writer.update(target, value, scope), Operation::Update),
             Kind::Outcome(ending, condition) => (writer.expect(*ending, condition, scope), Operation::Expect),
             kind => (kind.condition().map_or(Ok(String::new()), |it| writer.check(it, scope, &[])), operation),
         };

@@ -1,7 +1,9 @@
 //! The [`Runtime`] of an instrumented contract: the private functions through which it calls hooks.
 
-use crate::project::release_of;
-use crate::spec::hook::{ADDRESS, Calculation, FORKED, Hook, Operation, SMALL_BITS};
+use crate::{
+    project::release_of,
+    spec::hook::{ADDRESS, Calculation, FORKED, Hook, Operation, SMALL_BITS},
+};
 use alloy_primitives::{U256, hex, keccak256};
 use semver::Version;
 
@@ -78,7 +80,7 @@ impl Runtime {
         )
     }
 
-    fn memory_safe(&self) -> &'static str {
+    pub(super) fn memory_safe(&self) -> &'static str {
         if self.is_at_least(8, 13) { "(\"memory-safe\") " } else { "" }
     }
 

@@ -38,6 +38,9 @@ impl<'a> Writer<'a> {
         if let Some(code) = self.hidden(expression, scope)? {
             return Ok(Value::untyped(code));
         }
+        if let Some(value) = self.history(expression, scope)? {
+            return Ok(value);
+        }
         if let Some(code) = self.on_whole_numbers(expression, scope)? {
             return Ok(if expression.comparison().is_some() { boolean(code) } else { Value::untyped(code) });
         }

@@ -130,7 +130,7 @@ impl<'a> Clauses<'a, '_> {
         {
             let is_account =
                 |word: &U256| word.bit_len() <= 160 && harness.name_of(Address::from_word((*word).into())).is_some();
-            let words = data.get(4..).unwrap_or_default().chunks_exact(32).map(U256::from_be_slice);
+            let words = bellwether_evm::abi_words(data.get(4..).unwrap_or_default());
             keys.extend(words.filter(is_account));
             keys.insert(call.sender.into_word().into());
         }

@@ -5,12 +5,14 @@ use crate::{
     abi::bare,
     check::{
         condition::{is_clock, without_subtraction},
-        values::{Expr, result_class, type_name},
+        values::{Expr, number, result_class, type_name},
     },
+    inheriting::getters,
 };
 use alloy_json_abi::Function;
 use alloy_primitives::{Address, U256};
 use bellwether_evm::code::StorageType;
+use bellwether_oracle::experiment::{Place, Query, Term};
 use bellwether_source::spec::{Class, Expression, Kind};
 use std::collections::BTreeSet;
 
@@ -67,6 +69,9 @@ impl Clauses<'_, '_> {
             Expression::Name(_) | Expression::Member(..) | Expression::Index(_) if root.is_some() => {
                 self.given(expression)
             }
+            Expression::Call(callee, arguments) if matches!(callee.name(), Some("$paid" | "$received")) => {
+                self.payments(expression, callee.name() == Some("$paid"), arguments)
+            }
             Expression::Call(callee, arguments) => {
                 match expression.summed().filter(|it| self.root_variable(it).is_some()) {
                     Some(summed) => self.sum(summed),
@@ -92,7 +97,60 @@ impl Clauses<'_, '_> {
         if self.is_inside() && matches!(operand.class, Class::Unsigned | Class::Signed) {
             return Err(MID_CALL);
         }
-        Ok(self.writer.literal(operand.class, *word))
+        let types = self.writer.types.borrow();
+        let known = types
+            .known
+            .iter()
+            .rfind(|known| known.value.as_word() == Some((*word).into()) && known.stands_for(&known.value, &text));
+        let known = known.filter(|known| {
+            known.text.chars().all(|it| it.is_alphanumeric() || it == '_') && !known.text.starts_with(char::is_numeric)
+        });
+        let named = known.and_then(|known| Expr::of_type(known.text.clone(), &known.value.sol_type_name()?));
+        Ok(named
+            .filter(|named| named.class == operand.class)
+            .unwrap_or_else(|| self.writer.literal(operand.class, *word)))
+    }
+
+    /// `$paid` or `$received`: the total before the last call, and what that call takes from the account or gives to it.
+    fn payments(&mut self, total: &Expression, is_paid: bool, arguments: &[Expression]) -> Result<Expr> {
+        let text = if self.is_old { format!("old({total})") } else { total.to_string() };
+        let (_, word) = self.broken.operands.iter().find(|(it, _)| it.text == text).ok_or(HIDDEN)?;
+        let names = arguments
+            .iter()
+            .enumerate()
+            .map(|(at, it)| if at == 0 { Ok(self.term(it)?.code) } else { self.receiver(it) });
+        let names = names.collect::<Result<Vec<_>>>()?;
+        let addresses =
+            names.iter().map(|name| self.writer.address_named(name)).collect::<Option<Vec<_>>>().ok_or(HIDDEN)?;
+        let (place, code) = match (&addresses[..], &names[..]) {
+            ([account], [name]) => (Place::Ether(*account), format!("{name}.balance")),
+            ([account, token], [name, callee]) => {
+                let query =
+                    Query::new(*token, "balanceOf(address)".to_owned(), vec![Term::Number(account.into_word().into())]);
+                let owner = [Expr { code: name.clone(), class: Class::Address }];
+                let code = self.writer.read((Some(*token), callee), &query.signature, &owner, Class::Unsigned).code;
+                (Place::Getter(query), code)
+            }
+            _ => return Err(HIDDEN),
+        };
+        let [before, after] =
+            [place.clone().before(), place.after()].map(|term| self.replayed.value(&term).unwrap_or_default());
+        let moved = if is_paid { before.saturating_sub(after) } else { after.saturating_sub(before) };
+        if self.is_old || moved.is_zero() {
+            return Ok(self.writer.literal(Class::Unsigned, *word));
+        }
+        self.is_old = true;
+        let earlier = self.variable("balance", code.clone(), Class::Unsigned).code;
+        self.is_old = false;
+        let change = if is_paid { format!("{earlier} - {code}") } else { format!("{code} - {earlier}") };
+        let start = Some(word.saturating_sub(moved))
+            .filter(|start| !start.is_zero())
+            .map(|start| format!("{} + ", number(start)));
+        Ok(self.declare(
+            if is_paid { "paid" } else { "received" },
+            &format!("{}{change}", start.unwrap_or_default()),
+            Class::Unsigned,
+        ))
     }
 
     fn is_inside(&self) -> bool {
@@ -191,7 +249,17 @@ impl Clauses<'_, '_> {
                 .map(|state| Address::from_word((state.slot(self.broken.account, slot) >> (8 * byte)).into()));
             self.writer.name(after).filter(|_| before == after && !after.is_zero())
         });
+        let named = named.or_else(|| self.immutable(receiver));
         named.map_or_else(|| Ok(self.term(receiver)?.code), Ok)
+    }
+
+    /// The test's name for the contract that a public immutable holds.
+    fn immutable(&self, variable: &Expression) -> Option<String> {
+        let signature = format!("{}()", variable.name().filter(|_| self.state_variable(variable).is_none())?);
+        let mut found =
+            getters(self.replay.harness, &self.replay.before, std::iter::once(self.broken.account)).into_iter();
+        self.writer
+            .name(found.find(|(_, getter)| getter.owner == self.broken.account && getter.signature == signature)?.0)
     }
 
     fn is_result(&self, name: &str) -> bool {

@@ -212,7 +212,15 @@ fn world(
         let mut executor = world.executor(programs);
         let outcome = executor.execute(
             &world.genesis,
-            &Call { sender: config.deployer(), target, value: U256::ZERO, moment, gas_limit: None, scripted: None },
+            &Call {
+                sender: config.deployer(),
+                target,
+                value: U256::ZERO,
+                moment,
+                gas_limit: None,
+                is_batched: false,
+                scripted: None,
+            },
         );
         if outcome.status != Status::Success {
             return Err(mistake(

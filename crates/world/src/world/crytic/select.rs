@@ -88,6 +88,9 @@ fn applies(config: &CryticConfig, build: &Build, id: ContractId) -> bool {
     if is_for_forge(build, id) && relies_on_set_up(contract) {
         return false;
     }
+    if is_named_after_file(config, file) && !is_for_forge(build, id) && (states_properties || asserts(build, id)) {
+        return is_support(build, id);
+    }
     // A configuration in the root also has the project's mocks below it.
     let is_made_for_tool = is_named_after_tool(contract) || !config.scope.is_empty();
     let can_fail = || asserts(build, id) || is_made_for_tool && tests_compiler_checks(config);
@@ -136,6 +139,12 @@ fn is_named_after_tool(contract: &Contract) -> bool {
 /// Whether the file is `VaultEchidna.yaml` or `Vault.echidna.yaml` for a contract of that name.
 fn is_named_after(config: &CryticConfig, contract: &Contract) -> bool {
     config.file.rsplit('/').next().and_then(|name| name.split('.').next()) == Some(&contract.name)
+}
+
+/// Whether the file is `Vault.yaml` beside `Vault.t.sol`.
+fn is_named_after_file(config: &CryticConfig, source: &str) -> bool {
+    let stem = |path: &str| path.strip_prefix(&config.scope).and_then(|name| name.split('.').next()).map(str::to_owned);
+    stem(&config.file) == stem(source)
 }
 
 fn has_default_properties(contract: &Contract) -> bool {

@@ -68,7 +68,15 @@ impl World {
             let moment = self.genesis.moment();
             executor.execute(
                 &self.genesis,
-                &Call { sender: Address::ZERO, target, value: U256::ZERO, moment, gas_limit: None, scripted: None },
+                &Call {
+                    sender: Address::ZERO,
+                    target,
+                    value: U256::ZERO,
+                    moment,
+                    gas_limit: None,
+                    is_batched: false,
+                    scripted: None,
+                },
             );
             self.genesis = executor.commit();
         }

@@ -127,6 +127,7 @@ pub(super) fn call(executor: &mut Executor, state: &Snapshot, data: Vec<u8>) -> 
         value: U256::ZERO,
         moment: state.moment(),
         gas_limit: None,
+        is_batched: false,
         scripted: None,
     };
     let outcome = executor.execute(state, &call);

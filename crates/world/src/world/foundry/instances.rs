@@ -69,10 +69,7 @@ impl<'a> Instances<'a> {
                 self.add(Blueprint::SetUp(of), address, named.map(|(name, _)| name.as_str()));
             }
         }
-        let is_eoa = |address: &Address| {
-            let is_word = address.into_word()[12..30].iter().all(|byte| *byte == 0);
-            !is_word && !state.has_code(*address) && *address != DEFAULT_SENDER
-        };
+        let is_eoa = |address: &Address| !address.is_zero() && !state.has_code(*address) && *address != DEFAULT_SENDER;
         let accounts = names.into_iter().filter(|(address, _)| is_eoa(address));
         accounts.map(|(address, (name, _))| (address, format!("{}.{name}", self.instances[0].contract))).collect()
     }

@@ -28,6 +28,5 @@ pub use made::SetUpWorld;
 pub(super) use plan::plan;
 pub(super) use run_setup::set_up;
 pub use settings::is_deselected;
-pub use suite::is_suite;
-pub use suite::{is_dedicated_world, is_script, only_sets_up};
+pub use suite::{has_tests, is_dedicated_world, is_script, is_suite, only_sets_up};
 pub use symbolic::symbolic_tests;

@@ -6,9 +6,9 @@ use super::{
     inputs::Inputs,
     instances::Instances,
     run_setup::set_up,
-    senders::{crowd, senders},
+    senders::{senders, spare_senders},
     suite::is_script,
-    symbolic::{has_called_svm, may_call_svm, symbolic_tests, with_symbolic_setup},
+    symbolic::{has_called_svm, may_call_svm, may_draw, symbolic_tests, with_symbolic_setup},
     targets::Targets,
 };
 use crate::{
@@ -48,7 +48,7 @@ pub(in crate::world) fn plan(
     let symbolic = symbolic_tests(build, main);
     let symbolic = test.interface.functions.iter().filter(|function| symbolic.contains(function.name.as_str()));
     let symbolic: BTreeSet<FunctionId> = symbolic.map(|function| function.id).collect();
-    let uses_svm = !symbolic.is_empty() && may_call_svm(build, main);
+    let uses_svm = !symbolic.is_empty() && (may_call_svm(build, main) || may_draw(programs, main));
     let mut properties = properties(&test.interface, &symbolic, uses_svm);
     let tools = build.tools();
     properties.retain(|property| tools.filter.runs_test(&test.interface.function(property.call.function).signature));
@@ -130,11 +130,15 @@ pub(in crate::world) fn plan(
         !fails_in_setup && rules.properties.iter().any(|property| property.kind.holds_in_all_states());
     let calls = calls.with_rules(rules);
     let fixtures = Inputs { executor: &mut executor, state: &state, interface: &test.interface }.fixtures(&calls);
+    let is_random = |blueprint: &Blueprint| blueprint.contract().is_some_and(|contract| may_draw(programs, contract));
+    let random_handlers =
+        (0..).map(InstanceId).zip(&blueprints).filter(|(_, it)| is_random(it)).map(|(id, _)| id).collect();
     let calls = calls.with_test_rules(TestRules {
         sender_tiers,
         fixtures,
         symbolic,
         uses_svm,
+        random_handlers,
         fails_in_setup,
         pays: chain.invariant_runs_pay,
         ..inputs
@@ -142,7 +146,7 @@ pub(in crate::world) fn plan(
     let implementations = super::proxied::implementations(&world, programs, &state);
     let mut world = World::of_tests_on(&chain, build, programs, &blueprints, config)?
         .with_accounts(accounts.into_iter())
-        .with_names(crowd())
+        .with_names(spare_senders())
         .with_dummy_keys(&world.dummy_keys, &mut executor);
     world.implementations = implementations;
     Ok(Plan { world, calls, setup, configured_calls: 1, blueprints })

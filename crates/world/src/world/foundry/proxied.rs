@@ -26,6 +26,7 @@ pub(super) fn implementations(world: &World, programs: &Arc<Programs>, state: &S
             value: U256::ZERO,
             moment: state.moment(),
             gas_limit: None,
+            is_batched: false,
             scripted: None,
         };
         executor.run_with_gas(state, &call, GAS);

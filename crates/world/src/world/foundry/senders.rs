@@ -6,11 +6,11 @@ use alloy_primitives::{Address, keccak256};
 use bellwether_evm::evm::TEST_ADDRESS;
 
 /// The number of unrelated senders. It exceeds the number of calls in a sequence.
-const CROWD: usize = 64;
+const SPARE_SENDERS: usize = 64;
 
 /// Senders that nothing in the state refers to, with their names.
-pub(super) fn crowd() -> impl Iterator<Item = (Address, String)> {
-    (1..=CROWD).map(|number| format!("sender{number}")).map(|name| (Address::from_word(keccak256(&name)), name))
+pub(super) fn spare_senders() -> impl Iterator<Item = (Address, String)> {
+    (1..=SPARE_SENDERS).map(|number| format!("sender{number}")).map(|name| (Address::from_word(keccak256(&name)), name))
 }
 
 /// The senders, and the end index of each tier. The tiers are: the actors; the test contract and the accounts that it
@@ -21,7 +21,8 @@ pub(super) fn senders(targets: &Targets, stored: &[Address]) -> (Vec<Address>, V
     if senders.is_empty() {
         let mut actors = World::senders();
         actors.sort_unstable();
-        for tier in [actors, [&[TEST_ADDRESS], stored].concat(), crowd().map(|(address, _)| address).collect()] {
+        for tier in [actors, [&[TEST_ADDRESS], stored].concat(), spare_senders().map(|(address, _)| address).collect()]
+        {
             for sender in tier {
                 if !targets.excluded_senders.contains(&sender) && !senders.contains(&sender) {
                     senders.push(sender);

@@ -2,7 +2,7 @@
 
 use super::{foreign_code::may_cheat, symbolic::symbolic_tests};
 use crate::input::PropertyKind;
-use bellwether_source::compile::{Build, ContractId};
+use bellwether_source::compile::{Build, Contract, ContractId};
 
 /// Whether a contract is a test contract: it has tests and no constructor parameters. Outside test files it also needs
 /// `setUp()`, or the `IS_TEST` of forge-std and ds-test.
@@ -11,13 +11,15 @@ pub fn is_suite(build: &Build, id: ContractId) -> bool {
     let has = |name: &str| contract.abi.functions.contains_key(name);
     let takes_nothing = contract.abi.constructor.as_ref().is_none_or(|constructor| constructor.inputs.is_empty());
     let has_prefix = |prefix| contract.abi.functions.keys().any(|name| name.starts_with(prefix));
-    let is_tested = || {
-        contract.abi.functions.keys().any(|name| PropertyKind::is_name_of_test(name))
-            || has_prefix("table") && has_prefix("fixture")
-            || !symbolic_tests(build, id).is_empty()
-    };
+    let is_tested =
+        || has_tests(contract) || has_prefix("table") && has_prefix("fixture") || !symbolic_tests(build, id).is_empty();
     let is_marked = || has("setUp") || has("IS_TEST") || build.source(contract.source).is_test;
     contract.is_deployable() && takes_nothing && is_marked() && is_tested()
+}
+
+/// Whether a contract declares or inherits a function that is named like a Foundry test.
+pub fn has_tests(contract: &Contract) -> bool {
+    contract.abi.functions.keys().any(|name| PropertyKind::is_name_of_test(name))
 }
 
 /// Whether a contract in a test file has a `setUp()` and no tests, or is a deploy script. Its world serves the contracts that it deploys.

@@ -4,7 +4,10 @@ use crate::{
     input::{CallRules, FunctionId, Omission, Property, Setup, TestRules},
     world::{inherited, plan::Plan},
 };
-use bellwether_evm::evm::{CallTarget, DEFAULT_SENDER, Executor, SVM_ADDRESS};
+use bellwether_evm::{
+    code::{Programs, Stage},
+    evm::{CallTarget, DEFAULT_SENDER, Executor, SVM_ADDRESS, random_selectors},
+};
 use bellwether_source::compile::{Build, ContractId, NodeKind};
 use memchr::memmem;
 use std::collections::BTreeSet;
@@ -54,6 +57,12 @@ pub(super) fn may_call_svm(build: &Build, id: ContractId) -> bool {
     [SVM_ADDRESS.as_slice(), b"svm cheat code"]
         .iter()
         .any(|part| memmem::find(&build.contract(id).creation.code, part).is_some())
+}
+
+/// Whether a contract may call `vm.random…`.
+pub(super) fn may_draw(programs: &Programs, id: ContractId) -> bool {
+    let program = programs.get(programs.id(id, Stage::Runtime));
+    random_selectors().any(|selector| program.pushes_selector(selector))
 }
 
 /// Whether the executor's last run, which was detailed, is a call that asked `svm`.

@@ -411,7 +411,15 @@ impl Replay<'_> {
         let moment = Moment { timestamp: step.time, number: step.block, ..head.state.moment() };
         self.executor.execute(
             &head.state,
-            &Call { sender: step.sender, target, value: step.value, moment, gas_limit: None, scripted: None },
+            &Call {
+                sender: step.sender,
+                target,
+                value: step.value,
+                moment,
+                gas_limit: None,
+                is_batched: false,
+                scripted: None,
+            },
         )
     }
 

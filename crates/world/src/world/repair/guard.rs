@@ -6,7 +6,7 @@ use super::{
     score::Score,
     setup_writes::SetupWrites,
     step::KnownCall,
-    trace::{Comparison, Trace},
+    trace::{Comparison, Goal, Trace},
 };
 use crate::input::{CallId, Field, Transaction};
 use alloy_primitives::map::HashMap;
@@ -90,6 +90,8 @@ pub struct Guards {
     dates: HashMap<CallId, BTreeSet<Field>>,
     /// How often a guessed call of a function has changed a variable.
     pub(super) guessed_writers: HashMap<(CallId, Variable), Score>,
+    /// How often in a row the solver has missed a goal in a function.
+    misses: HashMap<(CallId, Goal), usize>,
     /// The functions that have had an effect with ordinary arguments.
     pub(super) writers: HashMap<CallId, Writer>,
     /// The functions that are never guessed as enablers.
@@ -146,6 +148,13 @@ impl Guards {
         if has_passed {
             score.count_pass();
         }
+    }
+
+    pub(super) fn misses_of(&mut self, function: CallId, goal: Goal) -> &mut usize {
+        if self.misses.len() >= MAX_GUARDS {
+            self.misses.clear();
+        }
+        self.misses.entry((function, goal)).or_default()
     }
 
     /// Remembers what a function writes, so that it is guessed first for those variables, and seldom for others.

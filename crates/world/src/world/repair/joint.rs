@@ -14,6 +14,15 @@ use crate::{
 
 /// The nodes that the solver may evaluate for several calls. Heuristic.
 const WORK: usize = 24_000;
+/// The solver backs off from a goal by one step for this many misses in a row, and at most to this part of its work. Heuristics.
+const MISSES_PER_STEP: usize = 16;
+const MAX_BACK_OFF: usize = 16;
+
+/// The work for a goal after these misses. A check that holds is missed for ever, but a few tries still get all of the work.
+fn work_after(misses: usize) -> usize {
+    let back_off = (1 + misses / MISSES_PER_STEP).min(MAX_BACK_OFF);
+    if misses.is_multiple_of(back_off * back_off) { WORK } else { WORK / back_off }
+}
 
 /// Solves for a goal of the next call together with the last `count` steps, and repeats those with their new words.
 /// Returns the solved call.
@@ -37,8 +46,12 @@ pub fn solve_with_earlier(
         trace.run(scope, executor, state, Action::Call(&calls[index]), Some((index, &calls[index])));
     }
     trace.prepare(goal);
-    let RunnerParts { generator, rng, .. } = runner.parts();
-    if !trace.solve(goal, &mut calls, generator, rng, WORK) && !trace.approach(goal, &mut calls, generator, rng, WORK) {
+    let RunnerParts { generator, rng, guards, .. } = runner.parts();
+    let misses = guards.misses_of(next.call, goal);
+    let work = work_after(*misses);
+    let is_solved = trace.solve(goal, &mut calls, generator, rng, work);
+    *misses = if is_solved { 0 } else { *misses + 1 };
+    if !is_solved && !trace.approach(goal, &mut calls, generator, rng, work) {
         return None;
     }
 
@@ -71,4 +84,16 @@ fn with_new_hashes(parts: &RunnerParts<'_>, mut solved: Transaction) -> Transact
     solved
         .replace_words(parts.scope.calls, |field, word| if word.bit_len() > 200 { renamed.word(field) } else { None });
     solved
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_goal_that_is_always_missed_gets_little_work_and_some_full_tries() {
+        assert!((0..MISSES_PER_STEP).all(|misses| work_after(misses) == WORK));
+        let late = Vec::from_iter((1_000..2_000).map(work_after));
+        assert!(late.contains(&WORK) && late.iter().sum::<usize>() < late.len() * WORK / 10);
+    }
 }

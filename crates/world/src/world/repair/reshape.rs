@@ -6,7 +6,6 @@ use super::{
     trace::{Goal, Trace, WORK},
 };
 use crate::input::{CallTable, Generator, Transaction, Value, replace_text, text_of};
-use alloy_primitives::U256;
 use bellwether_evm::evm::{Observation, signatures::has_placeholder};
 use rand::{RngExt, seq::IndexedRandom};
 
@@ -50,9 +49,11 @@ pub fn with_preimage(generator: &Generator, call: &Transaction, old: &[u8], new:
     }
     if changed == *call && old.len() == new.len() {
         let words = call.words(&generator.calls);
-        for (old, new) in old.chunks_exact(32).zip(new.chunks_exact(32)).filter(|(old, new)| old != new) {
-            for (field, _) in words.iter().filter(|(_, word)| *word == U256::from_be_slice(old)) {
-                generator.set_word(&mut changed, field, U256::from_be_slice(new));
+        for (old, new) in
+            bellwether_evm::abi_words(old).zip(bellwether_evm::abi_words(new)).filter(|(old, new)| old != new)
+        {
+            for (field, _) in words.iter().filter(|(_, word)| *word == old) {
+                generator.set_word(&mut changed, field, new);
             }
         }
     }

@@ -2,13 +2,10 @@
 
 use crate::{
     client::project::Project,
-    support::{
-        cache::{cache, lock},
-        executable, npm,
-    },
+    support::{executable, npm},
 };
 use bellwether_world::recording::{Action, RecordedStep, Recording};
-use std::{env, ffi::OsString, path::Path, process::Command};
+use std::{path::Path, process::Command};
 
 const TWO: &str = "hardhat@2.29.1 ethers@6.17.0 @nomicfoundation/hardhat-ethers@3.1.3 \
     @nomicfoundation/hardhat-network-helpers@1.1.2 @openzeppelin/contracts@5.1.0 solc@0.8.37";
@@ -17,36 +14,34 @@ const THREE: &str = "hardhat@3.18.0 viem@2.58.13 @nomicfoundation/hardhat-viem@3
 
 pub(super) struct Hardhat {
     pub(super) project: Project,
-    /// A `PATH` with a Node.js that this Hardhat supports.
-    path: OsString,
 }
 
 impl Hardhat {
     pub(super) fn two() -> Self {
-        Self::new("v2", TWO, env::var_os("PATH").unwrap())
+        Self::new("v2", TWO)
     }
 
     pub(super) fn three() -> Self {
-        Self::new("v3", THREE, path_with_node_22())
+        Self::new("v3", THREE)
     }
 
     /// Records a command that has to succeed, and returns standard error.
     pub(super) fn record(&self, words: &str) -> String {
         let mut command = executable();
         without_telemetry(&mut command);
-        command.args(["record", "--"]).args(words.split(' ')).env("PATH", &self.path);
+        command.args(["record", "--"]).args(words.split(' '));
         let output = command.current_dir(self.project.root()).output().unwrap();
         assert!(output.status.success(), "{output:?}");
         String::from_utf8(output.stderr).unwrap()
     }
 
-    fn new(folder: &str, pins: &str, path: OsString) -> Self {
+    fn new(folder: &str, pins: &str) -> Self {
         let (project, sources) = (Project::files(&[]), Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/hardhat"));
         project.add_copy(&sources.join(folder), "");
         project.add_copy(&sources.join("contracts"), "contracts");
-        let packages = npm::packages(&Vec::from_iter(pins.split(' ')), &path);
+        let packages = npm::packages(&Vec::from_iter(pins.split(' ')));
         std::os::unix::fs::symlink(packages, project.path("node_modules")).unwrap();
-        Self { project, path }
+        Self { project }
     }
 }
 
@@ -97,24 +92,4 @@ fn describe(recording: &Recording, step: &RecordedStep) -> String {
     words.extend((!step.created.is_empty()).then(|| format!("creating {}", step.created.len())));
     words.extend(step.reverts.then(|| "reverts".to_owned()));
     words.join(" ")
-}
-
-/// Hardhat 3 needs Node.js 22. If the installed one is older, conda-forge's is fetched.
-fn path_with_node_22() -> OsString {
-    let path = env::var_os("PATH").unwrap();
-    let check = Command::new("node").args(["-e", "process.exit(+(parseInt(process.versions.node) < 22))"]).status();
-    if check.is_ok_and(|status| status.success()) {
-        return path;
-    }
-    let (folder, _lock) = (cache().join("node-22"), lock("node-22"));
-    if !folder.join("bin/npx").is_file() {
-        let mut command = Command::new("micromamba");
-        command
-            .args(["create", "--yes", "--quiet", "--channel", "conda-forge", "--prefix"])
-            .arg(&folder)
-            .arg("nodejs=22");
-        let output = command.output().expect("Hardhat 3 needs Node.js 22 or micromamba on PATH");
-        assert!(output.status.success(), "{output:?}");
-    }
-    env::join_paths([folder.join("bin")].into_iter().chain(env::split_paths(&path))).unwrap()
 }

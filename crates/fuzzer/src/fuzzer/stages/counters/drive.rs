@@ -85,7 +85,8 @@ impl Drive {
     ) -> Option<Arc<State>> {
         let next = advance(cx, executor, state, &call, budget);
         let (edges, has_written) = (executor.observation().edges, !executor.observation().writes.is_empty());
-        if self.edges.len() < MAX_EDGE_SETS && !budget.is_over() && self.edges.insert(edges) {
+        let is_new = self.edges.len() < MAX_EDGE_SETS && self.edges.insert(edges);
+        if !budget.is_over() && (is_new || executor.exceeds_gas_cap()) {
             let changes_state = has_written && cx.session.harness.calls.can_change_state(call.call);
             cx.execute(executor, state, call, KeepState::IfNewPath, budget);
             next.iter().filter(|_| changes_state).for_each(|next| self.probe(next));

@@ -21,6 +21,8 @@ pub(super) enum Limit {
     Branch(CallId, Edge),
     /// The lowest byte of a counter wraps, at this `SSTORE`. No branch guards an unchecked `uint8` or a cast.
     Wrap(Option<(ProgramId, u32)>),
+    /// A call of this function needs more gas than the chain allows.
+    Gas(CallId),
 }
 
 /// The edges that calls took, each with the distance to its other side.
@@ -82,9 +84,10 @@ impl Measured {
         probe: &Transaction,
         budget: &mut TransactionBudget<'_>,
     ) {
-        let mut runs = <[Distances; 3]>::default();
-        for (state, run) in self.states.iter().zip(&mut runs) {
+        let (mut runs, mut gas_left) = (<[Distances; 3]>::default(), [U256::ZERO; 3]);
+        for ((state, run), left) in self.states.iter().zip(&mut runs).zip(&mut gas_left) {
             try_call(cx, executor, state, probe, budget);
+            *left = U256::from(executor.gas_cap().saturating_sub(cx.cost.last));
             self.edges.insert(executor.observation().edges);
             let reads = executor.observation().reads.iter().map(|read| (read.address, read.slot));
             if budget.is_over() || !self.states[0].snapshot.differs_at(&self.state().snapshot, reads) {
@@ -93,6 +96,12 @@ impl Measured {
             run.extend(distances(executor.observation()));
         }
         self.add_branches(&runs);
+        if executor.checks().iter().any(|check| matches!(check.result, CheckResult::Held { .. })) {
+            // The first growth may include costs that are paid once.
+            let [_, second, third] = gas_left;
+            let rounds = (third < second).then(|| third.div_ceil(second - third).saturating_to());
+            self.limits.extend(rounds.map(|rounds| (Limit::Gas(probe.call), rounds)));
+        }
     }
 
     /// Aligns the runs from both ends, since a loop between them may grow with each round.
@@ -131,7 +140,7 @@ fn distances(observation: &Observation) -> impl Iterator<Item = (Edge, U256)> {
     observation.branches.iter().map(|branch| (Edge::of(branch), branch.cost()))
 }
 
-fn is_steady([first, second, third]: [U256; 3]) -> bool {
+pub(super) fn is_steady([first, second, third]: [U256; 3]) -> bool {
     first != second && first.wrapping_sub(second) == second.wrapping_sub(third)
 }
 

@@ -1,0 +1,71 @@
+//! Looks for calls that leave a word in transient storage, and makes further calls in the same transaction.
+
+use super::{
+    shares::{self, Claim},
+    stage::Stage,
+};
+use crate::fuzzer::{budget::TransactionBudget, context::Context};
+use bellwether_evm::evm::Executor;
+use bellwether_search::search::KeepState;
+use bellwether_world::input::{EnvStep, Transaction};
+use rand::{RngExt, seq::IndexedRandom};
+use revm::bytecode::opcode;
+
+/// The calls that are tried after one that leaves a word. Heuristic.
+const FOLLOWERS: usize = 8;
+/// The calls in a row that leave nothing, after which the stage gets half its share. Heuristic.
+const PATIENCE: u64 = 64;
+
+pub(super) struct Batch {
+    is_on: bool,
+    /// The calls since one left a word.
+    fruitless: u64,
+}
+
+impl Batch {
+    pub(super) fn of(cx: &Context) -> Self {
+        let harness = &cx.session.harness;
+        let has_transient_storage =
+            harness.code().iter().any(|id| harness.programs.get(*id).has_opcode(opcode::TSTORE));
+        // The tool of a harness makes one call in each transaction.
+        Self { is_on: has_transient_storage && harness.calls.test_rules().is_none(), fruitless: 0 }
+    }
+
+    fn try_batch(
+        &mut self,
+        cx: &mut Context,
+        executor: &mut Executor,
+        budget: &mut TransactionBudget<'_>,
+    ) -> Option<()> {
+        self.fruitless += 1;
+        let calls = cx.generator.calls.clone();
+        let function = *calls.state_changing().choose(&mut cx.rng)?;
+        let first = cx.successes.example_of(function, &mut cx.rng)?;
+        let state = cx.execute(executor, &first.state, first.transaction.clone(), KeepState::Yes, budget).next?;
+        if !state.snapshot.has_transient_storage() {
+            return None;
+        }
+        self.fruitless = 0;
+        for _ in 0..FOLLOWERS {
+            let mut next = cx.generator.any_transaction(&mut cx.rng).filter(|_| !budget.is_spent())?;
+            match cx.successes.example_of(next.call, &mut cx.rng) {
+                Some(example) if cx.rng.random() => next = example.transaction.clone(),
+                _ => cx.reuse_arguments(&state, &mut next),
+            }
+            let env = EnvStep { is_batched: true, ..EnvStep::default() };
+            let next = Transaction { sender: first.transaction.sender, env, gas_limit: None, callback: None, ..next };
+            cx.execute(executor, &state, next, KeepState::IfNewPath, budget);
+        }
+        Some(())
+    }
+}
+
+impl Stage for Batch {
+    fn claim(&mut self, _: &mut Context) -> Claim {
+        Claim::Share(shares::BATCH * PATIENCE / (PATIENCE + self.fruitless)).when(self.is_on)
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        self.try_batch(cx, executor, budget);
+    }
+}

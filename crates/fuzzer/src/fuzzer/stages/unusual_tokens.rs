@@ -1,0 +1,79 @@
+//! Repeats known calls in a world whose built-in token returns nothing or has six decimals.
+
+use super::{
+    shares::{self, Claim},
+    stage::Stage,
+};
+use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context};
+use bellwether_evm::evm::{Executor, selectors::DECIMALS};
+use bellwether_world::{
+    harness::token_quirks::Quirk,
+    input::{Setup, SetupStep, Transaction},
+    world::repair::Path,
+};
+use rand::seq::IndexedRandom;
+
+/// The transactions before the first step, in which functions get their first successes. Heuristic.
+const START: u64 = 500;
+/// The functions that are tried after a repeated history. Heuristic.
+const PROBES: usize = 6;
+/// The steps after which the stage gets half its share. Heuristic.
+const PATIENCE: u64 = 8;
+
+pub(super) struct UnusualTokens {
+    /// The calls that switch a quirk on.
+    switches: Vec<(Quirk, Transaction)>,
+    steps: u64,
+}
+
+impl UnusualTokens {
+    pub(super) fn of(cx: &Context) -> Self {
+        let harness = &cx.session.harness;
+        // Decimals make no difference to code that does not read them.
+        let reads_decimals = harness.code().iter().any(|id| harness.programs.get(*id).pushes_selector(DECIMALS));
+        let quirks = [Quirk::NoResult].into_iter().chain(reads_decimals.then_some(Quirk::SixDecimals));
+        let switches = quirks.flat_map(|quirk| quirk.calls(harness).into_iter().map(move |call| (quirk, call)));
+        Self { switches: switches.filter(|_| cx.has_choice()).collect(), steps: 0 }
+    }
+
+    fn try_quirk(&self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) -> Option<()> {
+        let (quirk, switch) = self.switches.choose(&mut cx.rng)?;
+        let state = cx.any_example()?.after;
+        let mut steps = state.setup.steps().to_vec();
+        // Constructors read the decimals, and the setup's own calls may expect a result.
+        let position = match quirk {
+            Quirk::SixDecimals => 1 + steps.iter().position(|step| step.call_id().target == switch.call.target)?,
+            Quirk::NoResult => cx.inferred_steps(&state.setup),
+        };
+        if position == 0 || steps.iter().any(|step| step.transaction() == Some(switch)) {
+            return None;
+        }
+        steps.insert(position, SetupStep::Call(switch.clone()));
+        let calls = cx.generator.calls.clone();
+        let mut chain = Chain::new(cx, executor, budget, state);
+        chain.move_to_setup(Setup::new(steps)?)?;
+        for function in calls.of_main(calls.calls()).sample(&mut chain.cx.rng, PROBES) {
+            let cx = &mut *chain.cx;
+            let Some(example) = cx.successes.example_of(*function, &mut cx.rng) else { continue };
+            let start = chain.state.clone();
+            let sender = start.from.as_ref().map_or(example.transaction.sender, |(_, last)| last.sender);
+            let mut call = cx.again(example.transaction.clone());
+            call.put_in_place(call.sender, sender, &calls);
+            let _ = chain.call(call, &Path::default(), &[]);
+            chain.state = start;
+        }
+        Some(())
+    }
+}
+
+impl Stage for UnusualTokens {
+    fn claim(&mut self, cx: &mut Context) -> Claim {
+        let share = shares::UNUSUAL_TOKENS * PATIENCE / (PATIENCE + self.steps);
+        Claim::Share(share).when(!self.switches.is_empty() && cx.clock >= START)
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        self.steps += 1;
+        self.try_quirk(cx, executor, budget);
+    }
+}

@@ -1,0 +1,42 @@
+//! The verdicts on a contract's `assert`s.
+
+use super::{
+    annotations::WAIT,
+    model::{CheckVerdict, Checks, Verdict},
+};
+use crate::coverage::survey::ContractSurvey;
+use bellwether_oracle::proof::Skip;
+use bellwether_source::compile::SourceRange;
+use bellwether_world::harness::HarnessKind;
+use std::collections::BTreeSet;
+
+impl ContractSurvey {
+    /// The assertions in the contract's code, in source order. Those of a test contract are part of its tests.
+    pub fn assertions(&self) -> Vec<CheckVerdict> {
+        if self.harness.kind() == HarnessKind::Test {
+            return Vec::new();
+        }
+        let all = BTreeSet::from_iter(self.own_assertions.iter().chain(self.held_assertions.keys()).copied());
+        let judged = |range: SourceRange| CheckVerdict {
+            range,
+            subject: range.1,
+            verdict: self.once_confirmed(self.assertion_verdict(range)),
+            checks: self.held_assertions.get(&range).copied().unwrap_or(0),
+            changed: 0,
+        };
+        all.into_iter().map(judged).collect()
+    }
+
+    fn assertion_verdict(&self, assertion: SourceRange) -> Verdict {
+        if self.unreached_assertions.contains(&assertion) {
+            return Verdict::skipped(Skip::NOT_REACHED, "no call has evaluated it", WAIT);
+        }
+        if !self.held_assertions.contains_key(&assertion) {
+            return Verdict::NotApplicable;
+        }
+        match self.idle_writes.of_assertions.get(&assertion) {
+            Some(write) => Verdict::skipped(Skip::PARTLY_CHECKED, write.describe(&self.harness.build), WAIT),
+            None => Verdict::Held(Checks { assertions: 1, ..Checks::default() }),
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! A [`Base`] is a history in which the holder has a position and the attackers have done nothing. Other histories are compared
+//! with its cash-out.
+
+use super::{
+    cash_out::{CashOut, Enablers},
+    history::{History, Step, without},
+};
+use crate::{
+    attack::{Lab, effects::is_much_less},
+    experiment::Asset,
+};
+use alloy_primitives::{Address, U256};
+use bellwether_world::{input::Transaction, world::ACTORS};
+
+pub(super) const HOLDER: Address = ACTORS[1].address;
+pub(super) const ATTACKERS: [Address; 2] = [ACTORS[2].address, ACTORS[3].address];
+
+/// Calls for a judge, which follow the planned setup.
+#[derive(Debug)]
+pub struct Lead {
+    pub kind: LeadKind,
+    pub calls: Vec<Transaction>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum LeadKind {
+    /// The attackers end with more.
+    Theft,
+    /// The last call is an exit that pays too little.
+    Shortfall,
+    /// The last call is an exit that pays too much.
+    Surplus,
+}
+
+#[derive(Debug)]
+pub(super) struct Base {
+    pub(super) history: History,
+    /// The history after everybody has cashed out.
+    control: History,
+}
+
+impl Base {
+    /// `None` if the cash-out does not finish.
+    pub(super) fn of(lab: &mut Lab<'_>, history: History) -> Option<Self> {
+        let patient = CashOut::patient(&history, Enablers::UntilRepaid);
+        let beneficiaries = patient.run(lab, &history, &involved(&history))?;
+        Some(Self { control: patient.finish(lab, &beneficiaries, &[HOLDER])?, history })
+    }
+
+    /// The steps of the cash-out.
+    pub(super) fn cash_out(&self) -> impl Iterator<Item = &Step> {
+        self.control.steps[self.history.steps.len()..].iter().map(AsRef::as_ref)
+    }
+
+    /// The steps by which the holder leaves.
+    pub(super) fn exits(&self) -> impl Iterator<Item = &Step> {
+        self.cash_out().filter(|step| !ATTACKERS.contains(&step.call.sender))
+    }
+
+    /// What the holder cashes out of an asset.
+    pub(super) fn due(&self, asset: Asset) -> U256 {
+        self.control.paid_since(self.history.steps.len(), asset, &[HOLDER])
+    }
+
+    pub(super) fn pays_holder(&self) -> bool {
+        self.cash_out().any(|step| step.is_payout_to(HOLDER))
+    }
+
+    /// Whether the holder ends with much more of some asset than after another cash-out.
+    pub(super) fn is_better_than(&self, other: &History) -> bool {
+        let paid = |asset| other.paid_since(self.history.steps.len(), asset, &[HOLDER]);
+        self.control.assets().into_iter().any(|asset| is_much_less(paid(asset), self.due(asset)))
+    }
+
+    /// Whether it pays the holder much more than another base does.
+    pub(super) fn pays_more_than(&self, other: &Self) -> bool {
+        self.is_better_than(&other.control)
+    }
+
+    /// The holder's exits after another history, but for the `skipped` first, up to the first that pays much less there.
+    pub(super) fn short_exit(&self, lab: &mut Lab<'_>, history: &History, skipped: usize) -> Option<Lead> {
+        let mut history = history.clone();
+        for step in self.exits().skip(skipped) {
+            history = history.replay(lab, &[history.at(step.time, &step.call)])?;
+            if step.gains(HOLDER).any(|(asset, due)| is_much_less(history.last().pays(asset, HOLDER), due)) {
+                return Some(Lead { kind: LeadKind::Shortfall, calls: history.calls() });
+            }
+        }
+        None
+    }
+
+    /// Whether the attackers end another history with more of an asset that was paid in, and that the holder can cash out.
+    pub(super) fn is_robbed(&self, other: &History) -> bool {
+        let is_taken = |asset: Asset| {
+            let is_deposited =
+                self.history.steps.iter().any(|step| step.spends(step.call.sender).any(|it| it == asset));
+            is_deposited && other.gain_over(&self.control, &ATTACKERS, asset, self.due(asset)).is_some()
+        };
+        !other.ledger.has_loss(&ATTACKERS) && other.ledger.entries().any(|(asset, ..)| is_taken(asset))
+    }
+
+    /// The calls of a robbery, without the attackers' needless ones.
+    pub(super) fn shortened(&self, lab: &mut Lab<'_>, robbery: &History) -> Vec<Transaction> {
+        let mut attack = robbery.calls().split_off(self.history.steps.len());
+        for index in (0..attack.len()).rev() {
+            let shorter = without(&attack, |at, _| at == index);
+            let end = self.history.replay(lab, &shorter);
+            if end.is_some_and(|end| end.steps.iter().all(|step| step.succeeded) && self.is_robbed(&end)) {
+                attack = shorter;
+            }
+        }
+        [self.history.calls(), attack].concat()
+    }
+}
+
+/// The attackers that a history gives a part.
+pub(super) fn involved(history: &History) -> Vec<Address> {
+    ATTACKERS.into_iter().filter(|attacker| history.steps_of(*attacker).next().is_some()).collect()
+}

@@ -1,0 +1,194 @@
+//! The facts of functions in the editor. A [`FactStore`] keeps those of the current build, and a [`FactFinder`] fills it for new and
+//! edited functions, on a thread of the lowest priority.
+
+use super::{event::ServerEvent, project::results::Results, throttle::are_same};
+use crate::seed::random_seed;
+use bellwether_campaign::yield_to_others;
+use bellwether_diff::DiffReport;
+use bellwether_fork::panics::{Activity, contain};
+use bellwether_fuzzer::{ContractSurvey, FunctionSurvey};
+use bellwether_rules::Facts;
+use bellwether_source::compile::{NodeKind, Source, Span};
+use parking_lot::Mutex;
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+    sync::{Arc, mpsc::Sender},
+    time::{Duration, Instant},
+};
+
+/// The longest search for an example. Heuristic: the user may be waiting.
+const TIME: Duration = Duration::from_secs(3);
+/// The most functions of a file that get their facts unasked, and the most whose facts are kept. Heuristics.
+const MAX_UNASKED: usize = 12;
+const MAX_KEPT: usize = 64;
+
+/// What a function's facts were made from. They are made again when it changes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Basis {
+    build: String,
+    covered_branches: u32,
+    has_passed: bool,
+    /// The number of its changes in behaviour; `None` unless it is an edit.
+    changes: Option<usize>,
+}
+
+#[derive(Debug)]
+struct Entry {
+    basis: Basis,
+    /// `None` if it has no world, or after a panic.
+    facts: Option<Arc<Facts>>,
+    /// Identifies these facts in commands.
+    number: u64,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct FactStore(Mutex<BTreeMap<(PathBuf, Span), Entry>>);
+
+/// A function, in the contract that runs it.
+#[derive(Clone, Copy)]
+pub(super) struct Subject<'a> {
+    results: &'a Results,
+    pub(super) source: &'a Source,
+    pub(super) span: Span,
+    home: &'a ContractSurvey,
+    function: &'a FunctionSurvey,
+}
+
+impl<'a> Subject<'a> {
+    pub(super) fn of(results: &'a Results, source: &'a Source, span: Span) -> Option<Self> {
+        let (home, function) = results.survey().home_of(source, span)?;
+        Some(Self { results, source, span, home, function })
+    }
+
+    /// The new and edited functions of a file. In a new file, those are the external ones.
+    pub(super) fn edited(results: &'a Results, path: &'a Path) -> impl Iterator<Item = Self> {
+        let edits = results.edits().filter(move |edit| edit.source.path == path);
+        let edited = edits.filter_map(|edit| Some((&*edit.source, edit.definition()?.1)));
+        let build = results.compiled.as_ref().map(|compiled| &compiled.build);
+        let is_new =
+            results.new_files.iter().any(|file| file == path) && results.edits().all(|it| it.source.path != path);
+        let new_file = build.filter(|_| is_new).and_then(|build| Some(&**build.source(build.source_at(path)?)));
+        let new = new_file.into_iter().flat_map(|source| {
+            let external =
+                source.semantics.nodes.iter().filter(|it| it.kind == NodeKind::Function && it.selector.is_some());
+            external.map(move |node| (source, node.span))
+        });
+        let functions = edited.chain(new).filter(|(source, _)| !source.is_test);
+        functions.filter_map(move |(source, span)| Self::of(results, source, span)).take(MAX_UNASKED)
+    }
+
+    fn key(self) -> (PathBuf, Span) {
+        (self.source.path.clone(), self.span)
+    }
+
+    fn diff(self) -> Option<&'a DiffReport> {
+        self.results.behaviour.as_deref().map(|(_, report)| report)
+    }
+
+    fn basis(self) -> Basis {
+        let mut edits = self.diff().into_iter().flat_map(|report| &report.edits);
+        let edit = edits.find(|it| {
+            it.edit.source.path == self.source.path && it.edit.definition().is_some_and(|it| it.1 == self.span)
+        });
+        Basis {
+            build: self.home.harness.build.id.clone(),
+            covered_branches: self.function.branches.covered,
+            has_passed: self.home.has_passed(self.function),
+            changes: edit.map(|report| report.changes.len().min(1)),
+        }
+    }
+}
+
+impl FactStore {
+    /// The number and the facts of a function, if this build has had any.
+    pub(super) fn known(&self, subject: Subject<'_>) -> Option<(u64, Arc<Facts>)> {
+        let entries = self.0.lock();
+        let entry = entries.get(&subject.key()).filter(|entry| entry.basis.build == subject.home.harness.build.id)?;
+        Some((entry.number, entry.facts.clone()?))
+    }
+
+    pub(super) fn numbered(&self, number: u64) -> Option<Arc<Facts>> {
+        self.0.lock().values().find(|entry| entry.number == number)?.facts.clone()
+    }
+
+    /// Like `known`, but finds them first if they are missing or out of date.
+    pub(super) fn current(&self, subject: Subject<'_>) -> Option<(u64, Arc<Facts>)> {
+        if self.is_due(subject) {
+            self.find(subject);
+        }
+        self.known(subject)
+    }
+
+    fn is_due(&self, subject: Subject<'_>) -> bool {
+        self.0.lock().get(&subject.key()).is_none_or(|entry| entry.basis != subject.basis())
+    }
+
+    fn find(&self, subject: Subject<'_>) {
+        let Subject { results, home, function, .. } = subject;
+        let seed =
+            results.compiled.as_ref().and_then(|compiled| compiled.project.config.seed).unwrap_or_else(random_seed);
+        let (start, no_diff) = (Instant::now(), DiffReport::default());
+        let explain = || {
+            subject
+                .diff()
+                .unwrap_or(&no_diff)
+                .facts(&home.explored(), function.definition, seed, &|| start.elapsed() > TIME)
+        };
+        let facts = Activity::LearningRules.run(&home.harness.compiled().name, explain);
+        let facts =
+            facts.inspect_err(|error| tracing::error!("the facts of a function are missing: {error}")).ok().flatten();
+
+        let (mut entries, basis) = (self.0.lock(), subject.basis());
+        let number = entries.values().map(|entry| entry.number + 1).max().unwrap_or(1);
+        // Facts hold their build in memory.
+        entries.retain(|_, entry| entry.basis.build == basis.build && entry.number + MAX_KEPT as u64 > number);
+        entries.insert(subject.key(), Entry { basis, facts: facts.map(Arc::new), number });
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct FactFinder {
+    pub(super) store: Arc<FactStore>,
+    /// The results and the open files that have nothing left to find.
+    seen: (Vec<Arc<Results>>, Vec<PathBuf>),
+    is_working: bool,
+}
+
+impl FactFinder {
+    /// Starts on the next edited function of an open file whose facts are due.
+    pub(super) fn poll(&mut self, all: Vec<Arc<Results>>, open: Vec<PathBuf>, events: &Sender<ServerEvent>) {
+        if self.is_working || are_same(&self.seen.0, &all) && self.seen.1 == open {
+            return;
+        }
+        let due = all.iter().find_map(|results| {
+            // A function that no call gets through waits for the end of its search.
+            let is_ready =
+                |it: &Subject<'_>| it.home.has_passed(it.function) || results.settled().has_contract(it.home);
+            let mut edited = open.iter().flat_map(|path| Subject::edited(results, path));
+            Some((results.clone(), edited.find(|it| is_ready(it) && self.store.is_due(*it))?.key()))
+        });
+        let Some((results, (path, span))) = due else { return self.seen = (all, open) };
+        let (store, events) = (self.store.clone(), events.clone());
+        let work = move || {
+            yield_to_others();
+            let has_panicked = contain(|| find_edited(&store, &results, &path, span)).is_err();
+            // The receiver is gone once the server has shut down. After a panic, the finder stays busy for good.
+            if !has_panicked {
+                drop(events.send(ServerEvent::FactsFound));
+            }
+        };
+        self.is_working = std::thread::Builder::new().name("facts".to_owned()).spawn(work).is_ok();
+    }
+
+    /// Takes the end of the thread's work.
+    pub(super) fn finish(&mut self) {
+        self.is_working = false;
+    }
+}
+
+fn find_edited(store: &FactStore, results: &Results, path: &Path, span: Span) {
+    if let Some(subject) = Subject::edited(results, path).find(|it| it.span == span) {
+        store.find(subject);
+    }
+}
