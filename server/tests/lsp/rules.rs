@@ -162,7 +162,8 @@ contract Pool {
     let range = &shown.iter().find(|diagnostic| is_warning(diagnostic)).unwrap()["range"];
     let params = json!({ "textDocument": { "uri": uri(&file) }, "range": range, "context": { "diagnostics": [] } });
     let actions = client.request("textDocument/codeAction", params).to_string();
-    assert!(actions.contains("Accept this change") && !actions.contains("Write a test"), "{actions}");
+    // The function's facts may have arrived, and they have tests of their own.
+    assert!(actions.contains("Accept this change") && !actions.contains("Write a test for the rule"), "{actions}");
     client.shut_down_while_fuzzing();
 }
 
