@@ -11,6 +11,7 @@ use crate::evm::{cheatcode_state::Cheats, hooks::Machine};
 use alloy_primitives::{Address, Bytes, U256, keccak256};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha20Rng;
+use std::sync::LazyLock;
 
 /// The longest result of `randomBytes`. Heuristic.
 const MAX_BYTES: usize = 1 << 20;
@@ -49,8 +50,11 @@ pub(super) const FAMILY: CheatFamily = CheatFamily {
 
 /// The selectors of the cheatcodes that return a random value.
 pub fn selectors() -> impl Iterator<Item = [u8; 4]> {
-    let draws = FAMILY.cheatcodes.iter().filter(|cheatcode| cheatcode.signature.starts_with("random"));
-    draws.map(|cheatcode| keccak256(cheatcode.signature)[..4].try_into().expect("a hash has four bytes"))
+    static SELECTORS: LazyLock<Vec<[u8; 4]>> = LazyLock::new(|| {
+        let draws = FAMILY.cheatcodes.iter().filter(|cheatcode| cheatcode.signature.starts_with("random"));
+        draws.map(|cheatcode| keccak256(cheatcode.signature)[..4].try_into().expect("a hash has four bytes")).collect()
+    });
+    SELECTORS.iter().copied()
 }
 
 /// The gas per random word: the cost of a hash.
