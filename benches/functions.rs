@@ -9,10 +9,7 @@
 mod support;
 
 use bellwether_campaign::Campaign;
-use bellwether_evm::{
-    code::Stage,
-    evm::{CallKind, Status},
-};
+use bellwether_evm::evm::{CallKind, Status};
 use bellwether_fuzzer::{Callers, Event, Options, Session, session::sessions::is_product};
 use bellwether_source::{
     compile::{Compiler, ContractId, default_cache},
@@ -112,7 +109,8 @@ fn fuzz_project(root: &Path, transactions: u64) -> Result<Run, Box<dyn Error>> {
 
 /// The selectors that were called on a harness's contract, or on a contract that inherits it.
 fn selectors_of(harness: &Harness, calls: &BTreeSet<Called>) -> BTreeSet<[u8; 4]> {
-    let (build, base) = (&harness.build, harness.compiled());
+    let build = &harness.build;
+    let base = harness.compiled();
     let runs_it = |id| build.semantics().inherits(build.contract(id), base.source, &base.name);
     calls.iter().filter(|(contract, _)| runs_it(*contract)).map(|(_, selector)| *selector).collect()
 }
@@ -134,8 +132,7 @@ fn effective_calls(session: &Session) -> BTreeSet<Called> {
     }
     let mut calls = BTreeSet::new();
     for (code, selector) in called {
-        let programs = harness.programs.recognise(&code, Stage::Runtime);
-        calls.extend(programs.into_iter().map(|program| (harness.programs.get(program).contract, selector)));
+        calls.extend(harness.contracts_with(&code).into_iter().map(|contract| (contract, selector)));
     }
     calls
 }

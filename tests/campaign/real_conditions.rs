@@ -199,7 +199,8 @@ fn a_random_value_is_found_although_another_test_has_covered_its_branch() {
         function test_turn() public { c.turn(57); }
         function check_small() public { c.turn(vm.randomUint(0, 99)); assert(c.at() < 100); } }";
     let mut sandbox = project(source, tests);
-    let (build, config) = (sandbox.build(), sandbox.project().config);
+    let build = sandbox.build();
+    let config = sandbox.project().config;
     for seed in 1..=6 {
         assert_eq!(fuzz_contracts(&build, &config, seed, 1_000, &["T"]).findings.len(), 1, "seed {seed}");
     }
