@@ -172,18 +172,20 @@ impl TestWriter {
             return Ok(true);
         }
         let mut compiler = Compiler::new(&cache_folder(project), &project.root, self.trusted);
-        let finished = Activity::WritingTest
-            .run(&test.contract, || finish(&replayed.harness, (&test.path, &text), name, project, &mut compiler))?;
+        let finished = Activity::WritingTest.run(&test.contract, || {
+            finish(&replayed.harness, (&test.path, &text), name, &test.others(project), project, &mut compiler)
+        })?;
         match finished.map_err(|why| anyhow!("{name} in {file} cannot be finished: {why}"))? {
             Finished::AsItIs => (self.say)(&format!("the finding no longer fails, and {name} passes as it is")),
-            Finished::Pinned { error, .. } if !self.in_place && !file.ends_with(".bellwether.t.sol") => {
-                (self.say)(&format!(
-                    "the fixed code reverts with {error}; with --in-place, {name} in {file} expects that"
-                ));
+            Finished::Pinned { behaviour, .. } if !self.in_place && !file.ends_with(".bellwether.t.sol") => {
+                (self.say)(&format!("the fixed code {behaviour}; with --in-place, {name} in {file} expects that"));
             }
-            Finished::Pinned { text, error } => {
+            Finished::Pinned { text, name: new_name, behaviour } => {
                 user_file::write(&test.path, &text).with_context(|| format!("{file} cannot be written"))?;
-                (self.say)(&format!("{name} in {file} now expects {error}, and passes"));
+                (self.say)(&format!("the fixed code {behaviour}; {name} in {file} now expects that, and passes"));
+                if new_name != *name {
+                    (self.say)(&format!("its name is now {new_name}"));
+                }
             }
         }
         Ok(true)

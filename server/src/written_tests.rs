@@ -52,6 +52,12 @@ impl WrittenTest {
         }
     }
 
+    /// The names of the other tests that were written to its file.
+    pub(crate) fn others(&self, project: &Project) -> Vec<String> {
+        let others = Self::all(project).into_iter().filter(|other| other.path == self.path && other.name != self.name);
+        others.map(|other| other.name).collect()
+    }
+
     /// Whether a text of its file has the function at all.
     pub(crate) fn is_in(&self, text: &str) -> bool {
         code_of(&self.name, text).is_some()

@@ -27,13 +27,13 @@ impl Batch {
         let result = fill(&mut batch);
         let root = batch.folder.path();
         write(&root.join(FOUNDRY.0), FOUNDRY.1);
-        let in_order = batch.tests.clone();
+        let mut names = Vec::from_iter(batch.tests.iter().map(|(name, _)| name.clone()));
         batch.tests.sort();
         assert_red(&forge_test(root, &[SOLC], &[]), &batch.tests);
         batch.fixes.iter().for_each(|(file, text)| write(file, text));
         let mut green = forge_test(root, &[SOLC], &[]);
         if !green.failed.is_empty() {
-            for (at, ((name, _), (contract, file))) in in_order.iter().zip(&batch.subjects).enumerate() {
+            for (at, (name, (contract, file))) in names.iter_mut().zip(&batch.subjects).enumerate() {
                 if green
                     .output
                     .lines()
@@ -44,13 +44,14 @@ impl Batch {
                         copy(&folder, own);
                         write(&own.join(FOUNDRY.0), FOUNDRY.1);
                     });
-                    place.finish(contract, &place.project.root.join(file), name);
+                    *name = place.finish(contract, &place.project.root.join(file), name);
                     copy(&place.project.root.join("test"), &folder.join("test"));
                 }
             }
             green = forge_test(root, &[SOLC], &[]);
         }
-        assert_eq!(green.passed, Vec::from_iter(batch.tests.into_iter().map(|(name, _)| name)), "{}", green.output);
+        names.sort();
+        assert_eq!(green.passed, names, "{}", green.output);
         result
     }
 

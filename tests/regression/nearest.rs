@@ -133,7 +133,7 @@ fn a_test_keeps_the_statements_of_its_neighbours_and_is_finished_after_the_fix()
           }
 
           /// Like test_charge_paysLandlord, after a call of `end`.
-          function test_charge_afterEnd_doesNotPanic() public {
+          function test_charge_revertsAfterEnd() public {
             bytes32 id = signAs(tenant);
 
             vm.prank(tenant);
@@ -188,4 +188,77 @@ fn without_a_unit_test_the_fuzzers_calls_keep_the_ids_that_they_return() {
     place.add(&finding);
     let text = fs::read_to_string(place.project.root.join("test/Rent.bellwether.t.sol")).unwrap();
     assert!(text.contains("bytes32 id = rent.sign") && text.contains("rent.end(id);"), "{text}");
+}
+
+#[test]
+fn an_error_that_breaks_other_tests_is_not_pinned() {
+    let place = place(TESTS);
+    let name = add(&place, &found(&place, "assertion")).unwrap();
+    write(&place.project.root.join("src/Rent.sol"), &SOURCE.replace("/*guard*/", "if (amount > 0) revert Ended();"));
+    let refusal = place.try_to_finish("Rent", &place.project.root.join("test/Rent.t.sol"), &name).unwrap_err();
+    assert!(refusal.starts_with("test_charge_paysLandlord now fails with Rent.Ended.selector too"), "{refusal}");
+}
+
+const SPLIT: &str = "pragma solidity ^0.8.20;
+contract Split {
+    struct Totals { uint128 fees; uint128 paid; }
+    Totals public totals;
+    address public member;
+    function join() external { member = msg.sender; }
+    function pay(uint64 amount) external {
+        require(msg.sender == member && amount >= 1 ether);
+        uint128 fee = amount / 100;
+        uint128 rest = uint128(amount) * 99 / 100;
+        /// #assert fee + rest == amount;
+        totals = Totals(totals.fees + fee, totals.paid + rest);
+    }
+}
+";
+
+const SPLIT_TESTS: &str = "pragma solidity ^0.8.20;
+import {Split} from \"../src/Split.sol\";
+interface Vm { function prank(address) external; }
+address constant alice = address(0xa11ce);
+
+contract SplitTest {
+    Vm constant vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+    Split split;
+
+    function setUp() public {
+        split = new Split();
+    }
+
+    function joinAs(address who) internal {
+        vm.prank(who);
+        split.join();
+    }
+
+    function test_pay_takesFee() public {
+        joinAs(alice);
+
+        vm.prank(alice);
+        split.pay(3 ether);
+    }
+}
+";
+
+#[test]
+fn a_test_of_a_bug_inside_of_a_call_gets_the_values_of_the_fix() {
+    let place = Workplace::of_files([FOUNDRY, ("src/Split.sol", SPLIT), ("test/Split.t.sol", SPLIT_TESTS)]);
+    let finding = place.first_found("Split", |finding| finding.violation.oracle == "annotation").unwrap();
+    let name = add(&place, &finding).unwrap();
+    let root = &place.project.root;
+    let failing = || forge_test(root, &[SOLC], &[]).failed.len();
+    assert_eq!(failing(), 1);
+
+    write(&root.join("src/Split.sol"), &SPLIT.replace("uint128(amount) * 99 / 100", "amount - fee"));
+    place.finish("Split", &root.join("test/Split.t.sol"), &name);
+    assert_eq!(failing(), 0);
+    let text = fs::read_to_string(root.join("test/Split.t.sol")).unwrap();
+    let test = &text[text.find(&format!("function {name}")).unwrap()..];
+    assert!(test.contains("joinAs(alice);") && !test.contains("address alice"), "{test}");
+    assert!(test.contains("require(paid == ") && !test.contains("isUnfixed") && !test.contains("fees"), "{test}");
+
+    write(&root.join("src/Split.sol"), SPLIT);
+    assert_eq!(failing(), 1);
 }

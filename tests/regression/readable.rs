@@ -146,8 +146,9 @@ fn a_contract_that_only_a_test_function_holds_gets_a_variable() {
     let all =
         crate::support::campaign::fuzz_with_errors(&place.build, &place.project.config, 1, 1_500, &["A"]).findings;
     let finding = all.iter().find(|it| it.violation.oracle == "overflow").unwrap();
-    place
-        .check(&[Finding::clone(finding)], &[SOLC], &["--match-test", "_noOverflow"], |_| fix(&place, "unchecked", ""));
+    place.check(&[Finding::clone(finding)], &[SOLC], &["--match-test", "_noOverflow|_reverts"], |_| {
+        fix(&place, "unchecked", "")
+    });
     assert_has(&place, finding, &["A a = ", "a.total() <= "]);
 }
 

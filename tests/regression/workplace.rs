@@ -210,32 +210,42 @@ impl Workplace {
         expected.sort();
         assert_red(&forge_test(&self.project.root, solc, options), &expected);
         fix(&self.project.root);
+        let mut names = Vec::from_iter(written.into_iter().map(|(name, _)| name));
         let mut green = forge_test(&self.project.root, solc, options);
         if !green.failed.is_empty() {
             let paths = findings.iter().map(|finding| regression_path(finding, &self.project));
             let drafts = Vec::from_iter(paths.map(|path| (std::fs::read_to_string(&path).unwrap(), path)));
-            for (finding, (name, _)) in findings.iter().zip(&written) {
+            for (finding, name) in findings.iter().zip(&mut names) {
                 if green.failed.iter().any(|(failed, _)| failed == name) {
-                    self.finish(&finding.harness.compiled().name, &regression_path(finding, &self.project), name);
+                    *name =
+                        self.finish(&finding.harness.compiled().name, &regression_path(finding, &self.project), name);
                 }
             }
             green = forge_test(&self.project.root, solc, options);
             // Callers read the tests as they were first written.
             drafts.iter().for_each(|(text, path)| write(path, text));
         }
-        assert_eq!(green.passed, Vec::from_iter(expected.into_iter().map(|(name, _)| name)), "{}", green.output);
+        names.sort();
+        assert_eq!(green.passed, names, "{}", green.output);
     }
 
-    /// Pins what the current code does in a test of a contract.
-    pub fn finish(&self, contract: &str, path: &Path, name: &str) {
+    /// Pins what the current code does in a test of a contract. Returns its new name, qualified like the old one.
+    pub fn finish(&self, contract: &str, path: &Path, qualified: &str) -> String {
+        let name = qualified.rsplit("::").next().unwrap();
+        match self.try_to_finish(contract, path, name) {
+            Ok(Finished::Pinned { text, name: new_name, .. }) => {
+                write(path, &text);
+                qualified.replace(name, &new_name)
+            }
+            other => panic!("{name}: {other:?}\n{}", std::fs::read_to_string(path).unwrap()),
+        }
+    }
+
+    pub fn try_to_finish(&self, contract: &str, path: &Path, name: &str) -> Result<Finished, String> {
         let build = Arc::new(self.compiler().build(&self.project));
         let contract = build.find_contract("", contract).unwrap();
         let world = Harness::new(build.clone(), Arc::new(Programs::of(&build)), contract).unwrap();
-        let (text, name) = (std::fs::read_to_string(path).unwrap(), name.rsplit("::").next().unwrap());
-        match finish(&world, (path, &text), name, &self.project, &mut self.compiler()) {
-            Ok(Finished::Pinned { text, .. }) => write(path, &text),
-            other => panic!("{name}: {other:?}\n{text}"),
-        }
+        finish(&world, (path, &std::fs::read_to_string(path).unwrap()), name, &[], &self.project, &mut self.compiler())
     }
 }
 

@@ -25,7 +25,10 @@ use bellwether_source::{
     project::{Layout, Project, SolcChoice},
     secrets::mask,
 };
-use bellwether_syntax::tokens::{pragmas, tokens};
+use bellwether_syntax::{
+    Tree,
+    tokens::{pragmas, tokens},
+};
 use bellwether_world::{
     harness::Harness,
     input::{Instance, Origin, SetupStep, print::on_one_line},
@@ -181,10 +184,12 @@ impl Frame<'_> {
         let contracts = harness.calls.instances().iter().map(|instance| instance.contract.clone());
         let mut taken = BTreeSet::from_iter(self.framework.names().cloned().chain(contracts));
         for base in parent.map(|parent| build.semantics().view(parent).bases).unwrap_or_default() {
-            if !build.source(base.source()).foreign || !self.framework.has_vm() {
+            if inheriting::is_own(build, base.source()) || !self.framework.has_vm() {
                 taken.extend(base.definitions().map(|member| member.name().to_owned()));
             }
         }
+        let constants = parent.into_iter().flat_map(|parent| inheriting::file_constants(build, parent));
+        taken.extend(constants.map(|constant| constant.name().to_owned()));
         let inherited = Vec::from_iter(parent.into_iter().flat_map(inheriting::state_variables));
         taken.extend(inherited.iter().map(|(name, _)| (*name).to_owned()));
         let project = self.target.project;
@@ -370,9 +375,13 @@ impl Frame<'_> {
         }
         // Kept statements may use any name of the parent's file.
         let words = BTreeSet::from_iter(tokens(code).into_iter().filter(|it| it.is_word()).map(|it| it.text));
-        let used = words
-            .into_iter()
-            .filter(|word| is_edited && uses(code, word) && build.semantics().is_visible(parent.source, word));
+        let constants = inheriting::file_constants(build, parent).into_iter().filter(|it| it.ty() == "address");
+        let constants = Vec::from_iter(constants.map(Tree::name));
+        let used = words.into_iter().filter(|word| {
+            (is_edited || constants.contains(word))
+                && uses(code, word)
+                && build.semantics().is_visible(parent.source, word)
+        });
         let names = BTreeSet::from_iter(used.chain([parent.name.as_str()]).map(str::to_owned));
         draft.imports.push(Import::Names(names.into_iter().collect(), self.import_path(build.source(parent.source))));
         draft.base = Some(parent.name.clone());

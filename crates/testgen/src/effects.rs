@@ -7,8 +7,10 @@ use bellwether_finding::Finding;
 use bellwether_world::world::{PROXY_SLOTS, is_actor};
 use std::collections::BTreeSet;
 
-/// The most slots that a test compares. Heuristic.
-const MAX_SLOTS: usize = 8;
+/// The most values that a test compares. Each may take a local variable.
+pub(super) const MAX_VALUES: usize = 8;
+/// The variable in which a test notes that all of them are as with the bug.
+pub(super) const UNFIXED: &str = "isUnfixed";
 
 /// What a test compares after the last call.
 pub(super) struct Effects {
@@ -38,7 +40,7 @@ impl Effects {
         }
         let mut slots = Vec::from_iter(slots);
         slots.sort_by_key(|slot| (!idle_reads.contains(slot), !is_changed(slot)));
-        slots.truncate(MAX_SLOTS);
+        slots.truncate(MAX_VALUES);
         Self { slots, has_output }
     }
 

@@ -6,10 +6,10 @@ use bellwether_evm::evm::{Call, CallTarget, DEFAULT_SENDER, Snapshot, Status, TE
 use bellwether_finding::{Finding, shows};
 use bellwether_oracle::oracle::{self, OracleSet};
 use bellwether_source::{
-    compile::{Build, Contract, ContractId},
+    compile::{Build, Contract, ContractId, SourceId},
     project::Project,
 };
-use bellwether_syntax::Tree;
+use bellwether_syntax::{CallKind, Tree};
 use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::{CallId, Sequence, SetupStep},
@@ -76,7 +76,7 @@ pub(super) fn reads_sender(harness: &Harness) -> bool {
     own.flat_map(Tree::descendants).any(|node| node.is_global("msg", "sender"))
 }
 
-/// Expressions of type `address` for the parent and for the addresses in its visible state variables.
+/// Expressions of type `address` for the parent and for the addresses in its visible constants and state variables.
 pub(super) fn variables(
     build: &Build,
     parent: &Contract,
@@ -84,8 +84,14 @@ pub(super) fn variables(
     is_shadowed: impl Fn(&str) -> bool,
 ) -> BTreeMap<Address, String> {
     let mut names = BTreeMap::from([TEST_ADDRESS, state.test_address()].map(|it| (it, "address(this)".to_owned())));
-    let Some(layout) = &parent.storage else { return names };
     let view = build.semantics().view(parent);
+    let members = view.members().filter(|member| !member.is_private() && is_own(build, member.source()));
+    for constant in members.chain(file_constants(build, parent)).filter(|it| !is_shadowed(it.name())) {
+        if let Some(address) = literal_address(constant).filter(|address| !address.is_zero()) {
+            names.entry(address).or_insert_with(|| constant.name().to_owned());
+        }
+    }
+    let Some(layout) = &parent.storage else { return names };
     let is_private = |name: &str| view.members().any(|member| member.name() == name && member.is_private());
     for variable in &layout.storage {
         let (Some(ty), Ok(slot)) = (layout.types.get(&variable.storage_type), variable.slot.parse::<U256>()) else {
@@ -104,6 +110,30 @@ pub(super) fn variables(
         }
     }
     names
+}
+
+/// The constants outside of contracts that the project declares, and that a test contract can use.
+pub(super) fn file_constants<'a>(build: &'a Build, contract: &Contract) -> Vec<Tree<'a>> {
+    let semantics = build.semantics();
+    let sources = build.imported_by(contract.source).into_iter().filter(|id| is_own(build, *id));
+    let constants = sources.flat_map(|id| semantics.tree(id).definitions()).filter(|it| it.as_variable().is_some());
+    constants.filter(|constant| semantics.is_visible(contract.source, constant.name())).collect()
+}
+
+/// Whether a source is no dependency.
+pub(super) fn is_own(build: &Build, id: SourceId) -> bool {
+    let source = build.source(id);
+    !source.foreign || source.is_test
+}
+
+/// The value of a constant such as `address constant ALICE = address(0xA11CE)`.
+fn literal_address(constant: Tree<'_>) -> Option<Address> {
+    let variable = constant.as_variable().filter(|it| it.is_constant() && constant.ty() == "address")?;
+    let mut value = variable.value();
+    while let Some(conversion) = value.as_call().filter(|call| call.kind == CallKind::Conversion) {
+        value = conversion.arguments.only()?;
+    }
+    Some(Address::from_word(value.as_literal()?.number()?.parse::<U256>().ok()?.into()))
 }
 
 /// Whether the test contract calls handlers itself in these steps.

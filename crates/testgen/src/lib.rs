@@ -4,7 +4,6 @@
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
 mod abi;
-
 mod artifacts;
 mod assertion;
 mod check;
@@ -16,7 +15,6 @@ mod finish;
 mod framework;
 mod fuzzed_amount;
 mod generate;
-
 mod inheriting;
 mod last_step;
 mod law;
@@ -33,7 +31,6 @@ mod print;
 mod progress;
 mod replay;
 mod restate;
-
 pub mod scaffold;
 mod script;
 mod secrets;
@@ -52,7 +49,7 @@ use bellwether_source::{compile::Compiler, project::Project};
 use bellwether_world::{harness::Harness, input::Sequence};
 use draft::Target;
 pub use error::RegressionError;
-pub use finish::{Finished, finish, run_test};
+pub use finish::{Behaviour, Finished, finish, run_test};
 pub use generate::{FileChange, GeneratedTest, Pin, TestFiles, host_path};
 pub use inheriting::host_of;
 pub use nearest::Subject;

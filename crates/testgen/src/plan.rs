@@ -238,7 +238,8 @@ impl<'a> Plan<'a> {
                 }
                 continue;
             }
-            let (draft, code) = plan.write(target)?;
+            // A check may need values of the finding that the shrunk calls do not have.
+            let Ok((draft, code)) = plan.write(target) else { break };
             // An address that could only be written as a literal must stay what it is, which takes new rehearsals.
             match pinned(self.harness, (&plan.script, &plan.needs), &plan.replay, &code) {
                 Some(needs) => kept = Needs { start_time: kept.start_time, ..needs },

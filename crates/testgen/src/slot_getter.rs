@@ -34,14 +34,18 @@ pub(super) fn argument(ty: &str, word: U256) -> Term {
     if ty == "address" { Term::Account(Address::from_word(word.into())) } else { Term::Number(word) }
 }
 
-/// A whole slot, by its getter if it has one, and its word after the last call.
-pub(super) fn of_word(replayed: &Replayed<'_>, account: Address, slot: U256) -> (Place, U256) {
+/// A slot with its word after the last call. Getters stand for it if they return the whole word, or the fields that the call changed.
+pub(super) fn of_word(replayed: &Replayed<'_>, account: Address, slot: U256) -> Vec<(Place, U256)> {
     let word = replayed.last.after.slot(account, slot);
-    let place = match find(replayed, (account, slot), [word, !word], |mask| mask == U256::MAX) {
-        Some(getter) => Place::Getter(getter.query),
-        None => Place::slot(account, slot),
-    };
-    (place, word)
+    let earlier = replayed.last.before.slot(account, slot);
+    let mut getters = find_all(replayed, (account, slot), [word, !word], |mask| mask == U256::MAX);
+    if getters.is_empty() && earlier != word {
+        getters = find_all(replayed, (account, slot), [word, earlier], |_| true);
+    }
+    if getters.is_empty() {
+        return vec![(Place::slot(account, slot), word)];
+    }
+    getters.into_iter().map(|getter| (Place::Getter(getter.query), getter.values[0])).collect()
 }
 
 /// A slot, by a getter that returns all bits which are set in it after the last call.
@@ -83,9 +87,21 @@ pub(super) fn find(
     words: [U256; 2],
     is_wanted: impl Fn(U256) -> bool,
 ) -> Option<SlotGetter> {
+    find_all(replayed, (account, slot), words, is_wanted).into_iter().next()
+}
+
+/// Like [`find`], with each such result of one view.
+fn find_all(
+    replayed: &Replayed<'_>,
+    (account, slot): (Address, U256),
+    words: [U256; 2],
+    is_wanted: impl Fn(U256) -> bool,
+) -> Vec<SlotGetter> {
     let last = &replayed.last;
     let harness = last.harness;
-    let instance = harness.calls.at(account).or_else(|| harness.kind_at(&last.after, account))?;
+    let Some(instance) = harness.calls.at(account).or_else(|| harness.kind_at(&last.after, account)) else {
+        return Vec::new();
+    };
     let mut probe = Probe::new(replayed, (account, slot), words);
     // The simplest getter makes the most readable test.
     let mut views: Vec<&Function> = functions_of(harness, instance).filter(|view| may_be_getter(view)).collect();
@@ -97,12 +113,13 @@ pub(super) fn find(
             continue;
         }
         for arguments in key_lists(&keys, view.inputs.len()) {
-            if let Some(getter) = probe.try_getter(view, &arguments, &masks) {
-                return Some(getter);
+            let getters = probe.try_getter(view, &arguments, &masks);
+            if !getters.is_empty() {
+                return getters;
             }
         }
     }
-    None
+    Vec::new()
 }
 
 /// Calls view functions on two states that differ only in one slot.
@@ -123,23 +140,24 @@ impl Probe {
         Self { executor: last.harness.executor(), last_call: last.call.clone(), account, words, states }
     }
 
-    /// The first output of this call that returns a part of the slot. Only the outputs with a mask count.
-    fn try_getter(&mut self, view: &Function, keys: &[U256], masks: &[Option<U256>]) -> Option<SlotGetter> {
+    /// The outputs of this call that return a part of the slot. Only the outputs with a mask count.
+    fn try_getter(&mut self, view: &Function, keys: &[U256], masks: &[Option<U256>]) -> Vec<SlotGetter> {
         let call = self.call_of(view, keys);
         let first = returned_words(&mut self.executor, &self.states[0], &call);
         let second = returned_words(&mut self.executor, &self.states[1], &call);
-        for (output, mask) in masks.iter().enumerate() {
+        let mut getters = Vec::new();
+        for (output, mask) in masks.iter().enumerate().take(first.len().min(second.len())) {
             let Some(mask) = *mask else { continue };
-            let values = [*first.get(output)?, *second.get(output)?];
+            let values = [first[output], second[output]];
             if !are_parts(values, self.words, mask) {
                 continue;
             }
             let arguments = view.inputs.iter().zip(keys).map(|(input, key)| argument(&input.ty, *key)).collect();
             let query = Query { output: Some(output), ..Query::new(self.account, view.signature(), arguments) };
             let is_unsigned = view.outputs[output].ty.starts_with("uint");
-            return Some(SlotGetter { query, values, is_unsigned });
+            getters.push(SlotGetter { query, values, is_unsigned });
         }
-        None
+        getters
     }
 
     fn call_of(&self, view: &Function, keys: &[U256]) -> Call {
@@ -211,12 +229,16 @@ fn candidate_keys(replayed: &Replayed<'_>) -> Vec<U256> {
     keys
 }
 
-/// The arguments to try for a getter with up to two.
+/// The arguments to try for a getter with up to three.
 fn key_lists(keys: &[U256], length: usize) -> Vec<Vec<U256>> {
-    match length {
-        0 => vec![Vec::new()],
-        1 => keys.iter().map(|key| vec![*key]).collect(),
-        2 => keys.iter().flat_map(|outer| keys.iter().map(|inner| vec![*outer, *inner])).collect(),
-        _ => Vec::new(),
+    let keys = match length {
+        0..=2 => keys,
+        3 => &keys[..keys.len().min(MAX_KEYS / 2)],
+        _ => &[],
+    };
+    let mut lists = vec![Vec::new()];
+    for _ in 0..length {
+        lists = lists.iter().flat_map(|list| keys.iter().map(move |key| [&list[..], &[*key]].concat())).collect();
     }
+    lists
 }

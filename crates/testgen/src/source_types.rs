@@ -272,6 +272,9 @@ impl<'a> SourceTypes<'a> {
         self.attempt(|types| {
             let (call, [output]) = types.view_call(id, address, signature, arguments)? else { return None };
             let returned = output.internal_type.as_ref().and_then(InternalType::as_contract).map(ToOwned::to_owned);
+            if matches!(output.internal_type, Some(InternalType::Enum { .. })) {
+                return Some((format!("uint256({call})"), Output { ty: "uint256".to_owned(), contract: None }));
+            }
             let is_plain = returned.is_some() || source_type(output) == output.ty;
             is_plain.then(|| (call, Output { ty: output.ty.clone(), contract: returned }))
         })

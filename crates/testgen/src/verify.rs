@@ -116,6 +116,7 @@ impl Failure {
 }
 
 /// A compiled test.
+#[derive(Clone)]
 pub(super) struct CompiledTest<'a> {
     /// The world whose fork and artifacts it uses.
     origin: &'a Harness,
@@ -233,6 +234,29 @@ impl<'a> CompiledTest<'a> {
     pub(super) fn function(&self) -> Tree<'_> {
         let contract = self.build.semantics().definition_of(self.build.contract(self.contract));
         contract.definitions().find(|member| member.name() == self.name).unwrap_or(contract)
+    }
+
+    /// A unit test of the project that fails where the same function reverts with the same error. Generated tests, such as those
+    /// in `written`, do not count: they may be waiting to be finished too.
+    pub(super) fn other_test_that_fails_at(&self, call: &CallNode, written: &[String]) -> Option<&str> {
+        let members = self.build.semantics().view(self.build.contract(self.contract)).members().collect::<Vec<_>>();
+        let is_unit_test = |member: &Tree<'_>| {
+            let has_no_parameter = member.as_function().is_some_and(|function| function.parameters().count() == 0);
+            has_no_parameter && member.name().starts_with("test") && !member.name().starts_with("testFail")
+        };
+        let is_generated = |test: &Tree<'_>| {
+            self.build.source(test.source()).is_generated_test()
+                || test.name() == self.name
+                || written.iter().any(|name| name == test.name())
+        };
+        let others = members.into_iter().filter(|member| is_unit_test(member) && !is_generated(member));
+        let fails_alike = |name: &str| match (CompiledTest { name, ..self.clone() }).run(0) {
+            Ok(VerifiedEnd::Failed(Failure { call: Some(FailedCall { node, .. }), .. })) => {
+                node.selector() == call.selector() && node.output == call.output
+            }
+            _ => false,
+        };
+        others.map(Tree::name).find(|name| fails_alike(name))
     }
 
     /// Deploys the test contract, calls `setUp()`, then the test. Before `setUp()`, the contract skips some nonces.

@@ -2,11 +2,12 @@
 
 use super::{
     client::outbox::{Outbox, Outgoing},
-    requests::written_test,
+    requests::written_test::{self, FinishedTest},
     view::{View, Views},
 };
 use crate::written_tests::WrittenTest;
 use bellwether_fork::panics::contain;
+use bellwether_testgen::Behaviour;
 use std::sync::Arc;
 use tokio::sync::oneshot;
 use tower_lsp_server::ls_types::MessageType;
@@ -23,10 +24,16 @@ pub(super) async fn finish(test: WrittenTest, views: Views, outbox: Outbox) -> O
     let (fixed, own) = (views.clone().when(|view| written_test::is_due(view, &test)).await?, test.clone());
     let outcome = match on_thread(fixed, move |view| written_test::finished(view, &own)).await? {
         Ok(None) => Ok(Outgoing::Log(MessageType::INFO, format!("{} passes with the fix", test.name))),
-        Ok(Some((change, error))) => {
-            let words = format!("The finding of {} is fixed, and its call now reverts with {error}.", test.name);
-            outbox.offer(words, "Expect that error").await.then_some(())?;
-            written_test::apply(&*views.when(|_| true).await?, &test, change)
+        Ok(Some(FinishedTest { name, change, behaviour })) => {
+            let words = format!("The finding of {} is fixed, and its call now {behaviour}.", test.name);
+            let action = match behaviour {
+                Behaviour::Reverts(_) => "Expect that error",
+                Behaviour::Leaves(_) => "Assert those values",
+            };
+            if !outbox.offer(words, action).await {
+                return None;
+            }
+            written_test::apply(&*views.when(|_| true).await?, name, change)
         }
         Err(why) => Err(why),
     };

@@ -33,7 +33,7 @@ use bellwether_source::{
 use std::collections::BTreeMap;
 
 /// The longest read that stays inside the assertion, in bytes.
-const MAX_INLINE: usize = 40;
+const MAX_INLINE: usize = 56;
 
 /// The error says why a test cannot check an annotation, as a clause that follows "because ".
 type Result<T> = std::result::Result<T, &'static str>;
@@ -86,8 +86,12 @@ pub(super) fn check(
     }
     let is_updated =
         matches!(annotation.kind, Kind::IfUpdated(_)).then(|| clauses.is_updated(annotation)).transpose()?;
-    // The earlier calls have made these guards true.
-    let guards = guards.iter().filter(|guard| !precedes_call(guard));
+    // The guards of a rule about one call say when it applies, and the test's calls have made them true. But a fix may keep an
+    // invariant by making its guard false, or refuse a call by returning another result.
+    let is_about_call = matches!(annotation.kind, Kind::IfSucceeds(_) | Kind::Assert(_));
+    let guards = Vec::from_iter(
+        guards.iter().filter(|guard| !precedes_call(guard) && (!is_about_call || clauses.has_result(guard))),
+    );
     let conditions = is_updated.iter().chain(guards).map(|guard| Ok((guard, clauses.term(guard)?.code)));
     let mut conditions = conditions.collect::<Result<Vec<_>>>()?;
     // A condition on the call's own arguments is true, as it was in the finding.

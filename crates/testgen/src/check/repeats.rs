@@ -3,7 +3,7 @@
 use super::{output::returned_data, terms::Terms};
 use crate::{
     abi::bare,
-    effects::Effects,
+    effects::{Effects, MAX_VALUES, UNFIXED},
     model::{Check, Claim, ExpectedEnd, Statement, simple},
     slot_getter,
 };
@@ -20,8 +20,8 @@ pub(super) fn check(terms: &mut Terms<'_, '_>, finding: &Finding) -> Check {
     }
     let Effects { slots, has_output } = Effects::of(finding, replay);
     let (mut after, mut pairs) = (Vec::new(), Vec::new());
-    for SlotAccess { address, slot } in slots {
-        let (place, word) = slot_getter::of_word(replayed, address, slot);
+    let places = slots.iter().flat_map(|SlotAccess { address, slot }| slot_getter::of_word(replayed, *address, *slot));
+    for (place, word) in places.take(MAX_VALUES) {
         let reading = place.after();
         let value = terms.term(&reading, terms.class(&reading).unwrap_or(Class::Unsigned));
         pairs.push((value.code, bare(&writer.literal(value.class, word).code)));
@@ -40,16 +40,13 @@ pub(super) fn check(terms: &mut Terms<'_, '_>, finding: &Finding) -> Check {
         after.push(simple!("bytes memory wrongOutput = {}", returned_data(writer, replay, &replay.outcome.output)));
         pairs.push(("keccak256(output)".to_owned(), "keccak256(wrongOutput)".to_owned()));
     }
+    let Some(((value, wrong), others)) = pairs.split_first() else {
+        return Check { ending: ExpectedEnd::Reverts(None), ..Check::default() };
+    };
+    let name = writer.local(UNFIXED);
     after.push(Statement::comment("The bug is inside the call, which then ends with these values."));
-    match &pairs[..] {
-        [] => return Check { ending: ExpectedEnd::Reverts(None), ..Check::default() },
-        [(value, wrong)] => after.push(Statement::Assert(Claim::Compare(value.clone(), "!=", wrong.clone()))),
-        [(value, wrong), others @ ..] => {
-            let name = writer.local("isUnfixed");
-            after.push(simple!("bool {name} = {value} == {wrong}"));
-            after.extend(others.iter().map(|(value, wrong)| simple!("{name} = {name} && {value} == {wrong}")));
-            after.push(Statement::Assert(Claim::False(name)));
-        }
-    }
+    after.push(simple!("bool {name} = {value} == {wrong}"));
+    after.extend(others.iter().map(|(value, wrong)| simple!("{name} = {name} && {value} == {wrong}")));
+    after.push(Statement::Assert(Claim::False(name)));
     Check { ending, after, ..Check::default() }
 }

@@ -29,11 +29,6 @@ impl Expr {
         Some(Self { code: if is_short { format!("{}({code})", type_name(class)) } else { code }, class })
     }
 
-    /// Whether it is a variable of type `uint256`.
-    pub(super) fn is_unsigned_name(&self) -> bool {
-        self.class == Class::Unsigned && self.code.chars().all(char::is_alphabetic)
-    }
-
     /// The same word as a value of another class.
     pub(super) fn to(self, class: Class) -> Self {
         let Self { code, class: own } = self;

@@ -1,6 +1,9 @@
 //! An [`Edit`] is a test as [`Line`]s: statements of the project's tests, and calls that none of those makes.
 
-use super::recorded::{Known, Quote, Suite, Test};
+use super::{
+    model::Model,
+    recorded::{Known, Quote, Suite, Test},
+};
 use alloy_primitives::Address;
 use bellwether_world::{
     harness::Harness,
@@ -25,20 +28,8 @@ pub(crate) struct Edit {
     pub(crate) known: Vec<Known>,
     /// The sender of a prank that `setUp()` leaves open.
     pub(crate) open_prank: Option<Address>,
-}
-
-#[derive(Debug, Clone)]
-pub(crate) struct Model {
-    pub(crate) name: String,
-    pub(crate) visibility: &'static str,
-    pub(crate) indent: String,
-    /// Whether it calls the failing function.
-    calls_last: bool,
-    /// Whether it makes the same calls, and fails.
-    pub(crate) fails_alike: bool,
-    /// The functions that only the model calls, and those that only the edit calls.
-    pub(super) dropped: Vec<String>,
-    pub(super) added: Vec<String>,
+    /// The [`cost`] of its lines.
+    pub(super) cost: usize,
 }
 
 impl Line {
@@ -50,7 +41,7 @@ impl Line {
     }
 
     pub(super) fn is(&self, quote: &Quote) -> bool {
-        matches!(self, Self::Kept(own) if own.text == quote.text && own.prank == quote.prank && own.calls == quote.calls)
+        matches!(self, Self::Kept(own) if own.is_like(quote))
     }
 
     /// The function of its last call, unless that is a cheatcode.
@@ -60,44 +51,25 @@ impl Line {
 }
 
 impl Edit {
-    pub(super) fn new(suite: &Suite, lines: Vec<Line>) -> Option<Self> {
-        let world = &suite.world;
-        let last = lines.last()?.function(world)?;
-        let likeness = |test: &Test| {
-            let calls_last = test.quotes.iter().flat_map(|quote| &quote.calls).any(|call| call.call == last);
-            let shared = lines.iter().filter(|line| test.quotes.iter().any(|quote| line.is(quote))).count();
-            (calls_last, shared, std::cmp::Reverse(test.quotes.len()))
-        };
-        let model = suite
-            .tests
-            .iter()
-            .rev()
-            .max_by_key(|test| likeness(test))
-            .filter(|test| !matches!(likeness(test), (false, 0, _)));
-        let model = model.map(|test| {
-            let theirs = Vec::from_iter(test.quotes.iter().cloned().map(Line::Kept));
-            let end = theirs.iter().rposition(|line| line.function(world) == Some(last)).unwrap_or(theirs.len());
-            let [theirs_before, ours_before] = [&theirs[..end], &lines[..lines.len() - 1]];
-            let remaining = only_in(world, &lines, &[]);
-            let mut dropped = only_in(world, theirs_before, ours_before);
-            dropped.retain(|function| !remaining.contains(function));
-            Model {
-                name: test.name.clone(),
-                visibility: test.visibility,
-                indent: test.indent.clone(),
-                calls_last: likeness(test).0,
-                fails_alike: !test.has_passed
-                    && lines.iter().all(|line| test.quotes.iter().any(|quote| line.is(quote))),
-                dropped,
-                added: only_in(world, ours_before, theirs_before),
-            }
-        });
-        Some(Self { model, lines: completed(suite, &lines)?, known: suite.known.clone(), open_prank: suite.open_prank })
+    pub(super) fn new(suite: &Suite, lines: &[Line]) -> Option<Self> {
+        let model = Model::of(suite, lines, lines.last()?.function(&suite.world)?);
+        Some(Self {
+            model,
+            lines: completed(suite, lines)?,
+            known: suite.known.clone(),
+            open_prank: suite.open_prank,
+            cost: cost(suite, lines),
+        })
     }
 
     /// Whether its model calls the failing function.
     pub(super) fn is_near(&self) -> bool {
         self.model.as_ref().is_some_and(|model| model.calls_last)
+    }
+
+    /// Whether it differs so little from its model that a reader can compare them.
+    pub(super) fn is_like_model(&self) -> bool {
+        self.model.as_ref().is_some_and(|model| model.difference.is_some())
     }
 
     /// The same, with the calls of a last helper written out.
@@ -106,27 +78,6 @@ impl Edit {
         let lines = earlier.iter().cloned().chain(helper.calls.iter().cloned().map(Line::Added)).collect();
         helper.call.is_none().then(|| Self { lines, ..self.clone() })
     }
-}
-
-/// The names of the contract's functions that some lines call more often than others do.
-fn only_in(world: &Harness, lines: &[Line], others: &[Line]) -> Vec<String> {
-    let functions = |lines: &[Line]| {
-        let calls = lines.iter().flat_map(Line::calls).map(|call| call.call);
-        let is_own = |call: &CallId| {
-            world.cheat_step(*call).is_none()
-                && (call.target == InstanceId::MAIN || !world.calls.instance(call.target).interface.is_token())
-        };
-        Vec::from_iter(calls.filter(is_own).map(|call| world.calls.function(call).name.clone()))
-    };
-    let (mut left, mut names) = (functions(others), Vec::new());
-    for name in functions(lines) {
-        match left.iter().position(|other| *other == name) {
-            Some(at) => drop(left.remove(at)),
-            None if names.contains(&name) => {}
-            None => names.push(name),
-        }
-    }
-    names
 }
 
 /// Whether the statements that something needs are among these lines, or can be added.
@@ -277,7 +228,8 @@ pub(super) fn cost(suite: &Suite, lines: &[Line]) -> usize {
                 }
                 _ => 4,
             };
-            5 + values(world, call).map(of_value).sum::<usize>() + 3 * usize::from(call.env != EnvStep::default())
+            let of_wait = 3 * usize::from(call.env != EnvStep::default()) + usize::from(call.env.blocks > 0);
+            5 + values(world, call).map(of_value).sum::<usize>() + unusual_parts(suite, call) + of_wait
         }
     };
     // A reader compares the test with one other.
@@ -286,4 +238,19 @@ pub(super) fn cost(suite: &Suite, lines: &[Line]) -> usize {
     };
     let shared = suite.tests.iter().map(|test| kept(test).len()).max().unwrap_or_default();
     lines.iter().enumerate().map(of_line).sum::<usize>() + lines.len() - shared
+}
+
+/// The number of values, the sender among them, that no test has in the same part of a call of the same function.
+fn unusual_parts(suite: &Suite, call: &Transaction) -> usize {
+    let recorded = suite.quotes.iter().flat_map(|quote| &quote.calls);
+    let others = Vec::from_iter(recorded.filter(|other| other.call == call.call));
+    let is_usual = |at: usize| {
+        let is_own_account = |call: &Transaction| call.arguments[at].as_address() == Some(call.sender);
+        others.iter().any(|other| match is_own_account(other) {
+            true => is_own_account(call),
+            false => other.arguments[at] == call.arguments[at],
+        })
+    };
+    let has_usual_sender = others.iter().any(|other| other.sender == call.sender);
+    (0..call.arguments.len()).filter(|at| !is_usual(*at)).count() + usize::from(!has_usual_sender)
 }

@@ -1,12 +1,18 @@
 //! A maintainer writes a regression test by copying the nearest test and changing it. This module records the project's tests as
 //! [statements](recorded), and [searches](search) for the [`Edit`] of them that shows a finding.
 
+mod change;
 mod edit;
+mod model;
+mod mutation;
 mod naming;
 mod recorded;
+mod replayer;
 mod search;
+mod transplant;
 
 pub(super) use edit::{Edit, Line};
+pub(super) use naming::in_pattern;
 pub(super) use recorded::{Known, Quote};
 
 use super::{
@@ -14,7 +20,10 @@ use super::{
     script::Script,
 };
 use bellwether_finding::Finding;
-use bellwether_source::{compile::ContractId, project::Project};
+use bellwether_source::{
+    compile::{ContractId, SourceRange, Span},
+    project::Project,
+};
 use bellwether_syntax::tokens::tokens;
 use bellwether_world::{
     harness::{Harness, HarnessKind},
@@ -52,19 +61,26 @@ impl Subject {
     pub fn nearest(finding: &Finding, project: &Project) -> Self {
         let Some(contract) = contract_under_test(finding) else { return Self::plain(finding) };
         let suites = suites(finding, contract, project);
-        let recorded = suites.iter().filter_map(|suite| Suite::record(suite, world(finding, suite, contract)?));
+        let failing = failing_function(finding);
+        let recorded = suites.iter().filter_map(|suite| {
+            let recorded = world(finding, suite, contract).and_then(|world| Suite::record(suite, world, failing));
+            let tests = recorded.as_ref().map(|recorded| recorded.tests.len());
+            tracing::debug!(suite = suite.compiled().name, ?tests, "a test contract is recorded");
+            recorded
+        });
         let suite = suites.first().map(|suite| suite.compiled().name.clone());
-        let mut best = None;
+        let mut edits = Vec::new();
         for (same, edit) in recorded.filter_map(|suite| search::edit(&suite, finding)) {
-            let is_near = edit.is_near();
-            if is_near || best.is_none() {
-                best = Some(Self { finding: same, edit: Some(Arc::new(edit)), suite: suite.clone() });
-            }
-            if is_near {
+            let is_like_model = edit.is_like_model();
+            edits.push((same, edit));
+            if is_like_model {
                 break;
             }
         }
-        best.unwrap_or_else(|| Self { suite, ..Self::plain(finding) })
+        match edits.into_iter().min_by_key(|(_, edit)| (!edit.is_like_model(), !edit.is_near(), edit.cost)) {
+            Some((same, edit)) => Self { finding: same, edit: Some(Arc::new(edit)), suite },
+            None => Self { suite, ..Self::plain(finding) },
+        }
     }
 
     /// Why a test is no edit of another one, if the contract has tests.
@@ -87,8 +103,8 @@ pub(super) fn with_same_calls(world: &Arc<Harness>, script: &Script) -> Option<E
         script.own().iter().map(|step| step.transaction().filter(|call| !world.is_test_call(call.call)).cloned());
     let mut calls = calls.collect::<Option<Vec<_>>>()?;
     calls.retain(|call| world.cheat_step(call.call) != Some(CheatStep::Mark));
-    let suite = Suite::record(&suite, world.clone())?;
-    Edit::new(&suite, edit::quoting(&suite, &calls))
+    let suite = Suite::record(&suite, world.clone(), None)?;
+    Edit::new(&suite, &edit::quoting(&suite, &calls))
         .filter(|edit| edit.lines.iter().any(|line| matches!(line, Line::Kept(_))))
 }
 
@@ -106,6 +122,14 @@ fn contract_under_test(finding: &Finding) -> Option<ContractId> {
         HarnessKind::Test if harness.calls.property(last.call).is_some() => Some(proof.annotation()?.contract),
         _ => None,
     }
+}
+
+/// The function in which a finding's check fails.
+fn failing_function(finding: &Finding) -> Option<SourceRange> {
+    let source = finding.violation.place.source;
+    let annotation = finding.proof.annotation().and_then(|broken| broken.written(&finding.harness));
+    let span = annotation.map_or(finding.violation.place.span, |it| Span::new(it.anchor, it.anchor + 1));
+    Some((source, finding.harness.build.source(source).semantics.function_at(span)?.span))
 }
 
 /// The project's test contracts that can deploy a contract. Those that name the finding's functions most come first.

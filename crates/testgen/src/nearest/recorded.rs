@@ -6,8 +6,10 @@ use crate::{
     script::Script,
 };
 use alloy_primitives::Address;
-use bellwether_evm::evm::{CHEATCODE_ADDRESS, CallKind, CallNode, DEFAULT_SENDER, Moment, Snapshot, TestResult};
-use bellwether_source::compile::{Source, Span};
+use bellwether_evm::evm::{
+    CHEATCODE_ADDRESS, CallKind, CallNode, DEFAULT_SENDER, Executor, Moment, Snapshot, TestResult,
+};
+use bellwether_source::compile::{Source, SourceRange, Span};
 use bellwether_syntax::{Call, Syntax, Tree, tokens::without_comments};
 use bellwether_world::{
     harness::{
@@ -29,6 +31,8 @@ pub(super) struct Suite {
     /// The sender of a prank that `setUp()` leaves open.
     pub(super) open_prank: Option<Address>,
     pub(super) tests: Vec<Test>,
+    /// The statements of all tests, without repeats.
+    pub(super) quotes: Vec<Arc<Quote>>,
     pub(super) known: Vec<Known>,
 }
 
@@ -39,6 +43,8 @@ pub(super) struct Test {
     /// One level of its indentation.
     pub(super) indent: String,
     pub(super) has_passed: bool,
+    /// Whether it runs the function in which the finding's check fails.
+    pub(super) runs_failing: bool,
     /// Its statements that make calls or wait.
     pub(super) quotes: Vec<Arc<Quote>>,
 }
@@ -76,6 +82,11 @@ pub(crate) struct Quote {
 }
 
 impl Quote {
+    /// Whether another statement reads the same, and does the same.
+    pub(super) fn is_like(&self, other: &Self) -> bool {
+        self.text == other.text && self.prank == other.prank && self.calls == other.calls
+    }
+
     /// Whether it only computes values, so that it can stand wherever they are needed.
     pub(crate) fn is_pure(&self) -> bool {
         self.calls.is_empty() && self.wait == EnvStep::default() && self.opens_prank.is_none() && !self.is_modifiers
@@ -105,7 +116,7 @@ impl Known {
 
 impl Suite {
     /// Runs the unit tests that a test contract defines itself. `None` if its setup fails.
-    pub(super) fn record(suite: &Harness, world: Arc<Harness>) -> Option<Self> {
+    pub(super) fn record(suite: &Harness, world: Arc<Harness>, failing: Option<SourceRange>) -> Option<Self> {
         let (mut executor, mut pranks) = (suite.executor(), Pranks::default());
         executor.set_detailed(true);
         let (_, start) = suite.set_up(&mut executor, &suite.setup, |step| {
@@ -115,8 +126,15 @@ impl Suite {
         let planned = Script::of(&world, &Sequence { setup: world.setup.clone(), transactions: Vec::new() });
         let setup = Setup::new(planned.steps[..planned.inherited].to_vec())?;
         let own_start = world.set_up(&mut world.executor(), &setup, |_| {}).1?;
-        let mut recorded =
-            Self { world, setup, start: own_start, open_prank: pranks.open, tests: Vec::new(), known: Vec::new() };
+        let mut recorded = Self {
+            world,
+            setup,
+            start: own_start,
+            open_prank: pranks.open,
+            tests: Vec::new(),
+            quotes: Vec::new(),
+            known: Vec::new(),
+        };
 
         let tests = suite.calls.rules().properties.iter().filter(|test| test.kind == PropertyKind::UnitTest);
         let own = tests.filter_map(|test| Some((test.call, suite.definition(test.call)?)));
@@ -128,6 +146,7 @@ impl Suite {
             let test = Transaction::with_nothing(call, DEFAULT_SENDER, &suite.calls);
             let (outcome, after) = suite.world.act(&mut executor, &suite.calls, Action::Call(&test), &start);
             let has_passed = TestResult::of(&outcome, executor.observation(), after.has_failed()) == TestResult::Passed;
+            let runs_failing = failing.is_some_and(|failing| has_run(suite, &executor, failing));
             let run = RecordedRun::of(&executor, after);
             let mut recording = Recording::new(suite, &recorded.world);
             recording.add(&recorded.world, &run);
@@ -146,10 +165,32 @@ impl Suite {
             let quotes = reader.quotes(function, &progress.borrow());
             let visibility = if function.is_external() { "external" } else { "public" };
             let indent = reader.indent.to_owned();
-            recorded.tests.push(Test { name: function.name().to_owned(), visibility, indent, has_passed, quotes });
+            for quote in &quotes {
+                let is_same = |other: &Arc<Quote>| other.is_like(quote) && is_same_code(&other.needs, &quote.needs);
+                if !recorded.quotes.iter().any(is_same) {
+                    recorded.quotes.push(quote.clone());
+                }
+            }
+            recorded.tests.push(Test {
+                name: function.name().to_owned(),
+                visibility,
+                indent,
+                has_passed,
+                runs_failing,
+                quotes,
+            });
         }
         Some(recorded)
     }
+}
+
+/// Whether the last call of an executor has run code in a range.
+fn has_run(harness: &Harness, executor: &Executor, (source, span): SourceRange) -> bool {
+    executor.observation().blocks.iter().any(|visit| {
+        let program = harness.programs.get(visit.program);
+        let last = program.instructions_of(program.block(visit.block)).last();
+        last.and_then(|it| program.range(it.pc)).is_some_and(|range| range.0 == source && span.contains(range.1))
+    })
 }
 
 /// The white space before a span on its line.

@@ -1,22 +1,20 @@
-//! Searches for the lines that show a finding in a test contract's world. It grafts the finding's calls onto the beginnings of
-//! tests, with the tests' accounts and arguments, and then simplifies what works. The seed is fixed, so the result is too.
+//! Searches for the lines that show a finding in a test contract's world. It [mutates](super::mutation) the nearest tests, grafts
+//! the finding's calls onto their beginnings, and then simplifies what works. The seed is fixed, so the result is too.
 
 use super::{
-    edit::{Edit, Line, can_provide, completed, cost, sequence, transactions},
+    change::{Change, distinct, is_of_same_type},
+    edit::{Edit, Line, can_provide, cost},
     recorded::{Quote, Suite},
+    replayer::{End, MAX_GAS, Replayer},
+    transplant::transplanted,
 };
-use crate::script::Script;
-use alloy_primitives::{Address, U256};
-use bellwether_evm::evm::{Executor, Snapshot, Status};
-use bellwether_finding::{Finding, shows, triage};
-use bellwether_oracle::{
-    experiment::map_accounts,
-    oracle::{self, OracleSet, traits},
-};
+use alloy_primitives::Address;
+use bellwether_finding::Finding;
+use bellwether_oracle::experiment::map_accounts;
 use bellwether_world::{
-    harness::{Action, Harness, HarnessKind},
-    input::{CallId, EnvStep, InstanceId, Transaction, Value},
-    world::{foundry::CheatStep, is_actor},
+    harness::{Harness, HarnessKind},
+    input::{EnvStep, Transaction, Value},
+    world::is_actor,
 };
 use rand::{RngExt, SeedableRng, seq::IndexedRandom};
 use rand_chacha::ChaCha8Rng;
@@ -26,86 +24,87 @@ use std::{
 };
 
 // These limits are heuristics.
-/// The gas of the search in one test contract, and the least that a call and a judgement count for.
-const GAS: u64 = 900_000_000;
-const GAS_OF_CALL: u64 = 100_000;
-const GAS_OF_JUDGEMENT: u64 = 8_000_000;
-/// The grafts that are tried, and those among them that are simplified.
-const MAX_GRAFTS: usize = 400;
-const MAX_SIMPLIFIED: usize = 6;
-/// The tests whose beginnings are used, and the variants of one call that are tried.
-const MAX_MODELS: usize = 5;
+/// The tries of one way to make candidates, and the gas that they may take.
+const MAX_TRIES: usize = 400;
+const GAS_OF_TRIES: u64 = MAX_GAS / 3;
+/// The candidates of one way that are simplified.
+const MAX_SIMPLIFIED: usize = 4;
+/// The tests that are edited, if fewer run the failing function.
+const MIN_MODELS: usize = 5;
+/// The variants of one call that are tried.
 const MAX_VARIANTS: usize = 6;
 
 /// The best edit of a suite's tests that shows a finding, and the finding with its calls.
 pub(super) fn edit(suite: &Suite, finding: &Finding) -> Option<(Finding, Edit)> {
-    let mut search = Search::new(suite, finding)?;
+    let mut search = Search::new(suite, finding);
     let models = search.models();
-    let mut found = Vec::from_iter(models.iter().filter_map(|model| search.by_dropping(model)));
+    // A test may break a rule without checking it.
+    let unchanged = models.iter().filter_map(|model| search.replayer.up_to_violation(model.clone()));
+    let mut found = Vec::from_iter(unchanged.take(MAX_SIMPLIFIED));
+    found.retain(|lines| search.replayer.shows(lines));
+    if found.is_empty() {
+        found.extend(models.iter().take(MIN_MODELS).filter_map(|model| search.by_dropping(model)));
+    }
     let own = Vec::from_iter(search.own.clone().into_iter().map(Line::Added));
     let own = search.fitting(own);
-    found.extend(search.shows(&own).then_some(own));
-    let mut best = Vec::from_iter(found.into_iter().take(MAX_SIMPLIFIED).map(|lines| search.simplified(lines)));
-    for _ in 0..MAX_GRAFTS {
-        let is_perfect = |lines: &Vec<Line>| lines.iter().all(|line| matches!(line, Line::Kept(_)));
-        if search.gas > GAS || best.len() >= MAX_SIMPLIFIED || best.iter().any(is_perfect) {
-            break;
-        }
-        let model = models.choose(&mut search.rng).map_or(&[][..], Vec::as_slice);
-        best.extend(search.graft(model).map(|lines| search.simplified(lines)));
+    found.extend(search.replayer.shows(&own).then_some(own));
+    let mut best = Vec::from_iter(found.into_iter().map(|lines| search.simplified(lines)));
+    // Any other finding needs a judgement of each candidate, which mutants are too many for.
+    if search.replayer.is_evident {
+        search.add_candidates(&mut best, &models, Search::mutant);
     }
+    search.add_candidates(&mut best, &models, Search::graft);
+    tracing::debug!(candidates = best.len(), gas = search.replayer.gas, "the search for an edit ends");
     best.sort_by_cached_key(|lines| cost(suite, lines));
-    best.into_iter().find_map(|lines| Some((search.judged(&lines)?, Edit::new(suite, lines)?)))
+    best.into_iter().find_map(|lines| {
+        let same = search.replayer.judged(&lines)?;
+        let mut edit = Edit::new(suite, &lines)?;
+        edit.compare_with_model(suite, &lines, &mut search.replayer);
+        Some((same, edit))
+    })
 }
 
-struct Search<'a> {
-    suite: &'a Suite,
-    world: &'a Arc<Harness>,
+pub(super) struct Search<'a> {
+    pub(super) suite: &'a Suite,
+    pub(super) world: &'a Arc<Harness>,
     finding: &'a Finding,
-    /// The finding's calls in this world.
-    own: Vec<Transaction>,
-    /// Whether the oracle sees the violation in a replay, and whether that is proof enough.
-    is_seen: bool,
-    is_evident: bool,
-    executor: Executor,
-    oracles: OracleSet,
-    /// The calls of the latest run, each with the state after it.
-    latest: Vec<(Transaction, Snapshot)>,
-    rng: ChaCha8Rng,
-    gas: u64,
-}
-
-/// How the last call of some lines ends, if the others succeed.
-#[derive(PartialEq, Eq)]
-enum End {
-    Violates,
-    Succeeds,
-    Fails,
+    /// The finding's calls in this world. Empty if it lacks the last one.
+    pub(super) own: Vec<Transaction>,
+    pub(super) replayer: Replayer<'a>,
+    pub(super) rng: ChaCha8Rng,
 }
 
 impl<'a> Search<'a> {
-    fn new(suite: &'a Suite, finding: &'a Finding) -> Option<Self> {
-        let (world, from) = (&suite.world, &finding.harness);
-        let of = |harness| OracleSet::of(harness, oracle::find(finding.violation.oracle).into_iter());
-        let (oracles, mut executor) = (of(world), world.executor());
-        executor.set_instruments(oracles.instruments());
-        let is_seen = shows(from, &mut from.executor(), &mut of(from), &finding.sequence, &finding.violation);
-        Some(Self {
-            suite,
-            world,
-            finding,
-            own: if from.kind() == HarnessKind::Test { Vec::new() } else { transplanted(finding, world)? },
-            is_seen,
-            is_evident: is_seen && traits(finding.violation.oracle).user_check.is_some(),
-            executor,
-            oracles,
-            latest: Vec::new(),
-            rng: ChaCha8Rng::seed_from_u64(0),
-            gas: 0,
-        })
+    fn new(suite: &'a Suite, finding: &'a Finding) -> Self {
+        let world = &suite.world;
+        let own = if finding.harness.kind() == HarnessKind::Test { None } else { transplanted(finding, world) };
+        let replayer = Replayer::new(suite, finding);
+        Self { suite, world, finding, own: own.unwrap_or_default(), replayer, rng: ChaCha8Rng::seed_from_u64(0) }
     }
 
-    /// The lines of the tests that are nearest to the finding: those that call its last function, and most of its others.
+    /// Adds the simplified candidates that `make` derives from the models, unless one needs no new statement.
+    fn add_candidates(
+        &mut self,
+        candidates: &mut Vec<Vec<Line>>,
+        models: &[Vec<Line>],
+        make: fn(&mut Self, &[Line]) -> Option<Vec<Line>>,
+    ) {
+        let max_gas = self.replayer.gas + GAS_OF_TRIES;
+        let max_candidates = candidates.len() + MAX_SIMPLIFIED;
+        let is_perfect = |lines: &Vec<Line>| lines.iter().all(|line| matches!(line, Line::Kept(_)));
+        for _ in 0..MAX_TRIES {
+            if self.replayer.gas > max_gas || candidates.len() >= max_candidates || candidates.iter().any(is_perfect) {
+                break;
+            }
+            // Half of the tries go to the nearest tests.
+            let count = if self.rng.random_bool(0.5) { models.len().min(MIN_MODELS) } else { models.len() };
+            let model = models[..count].choose(&mut self.rng).map_or(&[][..], Vec::as_slice);
+            candidates.extend(make(self, model).map(|lines| self.simplified(lines)));
+        }
+    }
+
+    /// The lines of the tests that are nearest to the finding: those that run the failing function, and call its last
+    /// function and most of its others. The nearest comes first.
     fn models(&self) -> Vec<Vec<Line>> {
         let from = &self.finding.harness;
         let running = self.finding.sequence.last_call().map(|call| &from.calls.function(call.call).name);
@@ -115,13 +114,18 @@ impl<'a> Search<'a> {
             let has_last =
                 self.own.last().is_some_and(|last| called.contains(&last.call)) || running == Some(&test.name);
             let shared = called.iter().filter(|call| self.own.iter().any(|own| own.call == **call)).count();
-            (std::cmp::Reverse((has_last, shared)), test.quotes.len())
+            (std::cmp::Reverse((test.runs_failing, has_last, shared)), test.quotes.len())
         });
-        tests.into_iter().take(MAX_MODELS).map(|test| test.quotes.iter().cloned().map(Line::Kept).collect()).collect()
+        let count = tests.iter().filter(|test| test.runs_failing).count().max(MIN_MODELS);
+        tests.into_iter().take(count).map(|test| test.quotes.iter().cloned().map(Line::Kept).collect()).collect()
     }
 
     /// A beginning of a test that shows the finding, whole or without one statement.
     fn by_dropping(&mut self, model: &[Line]) -> Option<Vec<Line>> {
+        if self.replayer.is_evident {
+            let without = |dropped: usize| [&model[..dropped], model.get(dropped + 1..).unwrap_or_default()].concat();
+            return (0..=model.len()).rev().find_map(|dropped| self.replayer.up_to_violation(without(dropped)));
+        }
         let last = self.own.last().map(|call| call.call);
         let ends = (0..model.len())
             .filter(|at| model[*at].function(self.world).is_some_and(|it| last.is_none_or(|last| last == it)));
@@ -129,7 +133,7 @@ impl<'a> Search<'a> {
         candidates.into_iter().find_map(|(end, dropped)| {
             let kept = (0..=end).filter(|at| *at == end || *at != dropped);
             let lines = Vec::from_iter(kept.map(|at| model[at].clone()));
-            self.shows(&lines).then_some(lines)
+            self.replayer.shows(&lines).then_some(lines)
         })
     }
 
@@ -151,7 +155,7 @@ impl<'a> Search<'a> {
             }
             for _ in 0..MAX_VARIANTS {
                 let longer = self.with_variant(&lines, &call, &cast);
-                if self.end(&longer) == Some(End::Succeeds) {
+                if self.replayer.end(&longer) == Some(End::Succeeds) {
                     learn_cast(&mut cast, &call, longer.last()?.calls().last()?);
                     lines = longer;
                     break;
@@ -159,11 +163,16 @@ impl<'a> Search<'a> {
             }
         }
         (0..MAX_VARIANTS)
-            .find_map(|_| Some(self.with_variant(&lines, &last, &cast)).filter(|longer| self.shows(longer)))
+            .find_map(|_| Some(self.with_variant(&lines, &last, &cast)).filter(|longer| self.replayer.shows(longer)))
     }
 
     /// Some lines, and a statement or a call that may do what one of the finding's calls does.
-    fn with_variant(&mut self, lines: &[Line], own: &Transaction, cast: &BTreeMap<Address, Address>) -> Vec<Line> {
+    pub(super) fn with_variant(
+        &mut self,
+        lines: &[Line],
+        own: &Transaction,
+        cast: &BTreeMap<Address, Address>,
+    ) -> Vec<Line> {
         let mut longer = lines.to_vec();
         let waits = self
             .quotes(lines, |quote| quote.calls.is_empty() && !quote.is_modifiers && quote.wait != EnvStep::default());
@@ -194,9 +203,9 @@ impl<'a> Search<'a> {
     }
 
     /// The statements of all tests that can follow some lines, and pass a filter.
-    fn quotes(&self, lines: &[Line], is_wanted: impl Fn(&Quote) -> bool) -> Vec<Arc<Quote>> {
+    pub(super) fn quotes(&self, lines: &[Line], is_wanted: impl Fn(&Quote) -> bool) -> Vec<Arc<Quote>> {
         let mut quotes = Vec::<Arc<Quote>>::new();
-        for quote in self.suite.tests.iter().flat_map(|test| &test.quotes) {
+        for quote in &self.suite.quotes {
             let is_new = || quotes.iter().all(|known| !Line::Kept(known.clone()).is(quote));
             if is_wanted(quote) && can_provide(lines, &quote.needs) && is_new() {
                 quotes.push(quote.clone());
@@ -206,8 +215,8 @@ impl<'a> Search<'a> {
     }
 
     /// For each part of a call, the values that the tests and the earlier lines have for it. The likeliest come first.
-    fn simpler(&self, lines: &[Line], call: &Transaction) -> Vec<Vec<Change>> {
-        let recorded = self.suite.tests.iter().flat_map(|test| &test.quotes).flat_map(|quote| &quote.calls);
+    pub(super) fn simpler(&self, lines: &[Line], call: &Transaction) -> Vec<Vec<Change>> {
+        let recorded = self.suite.quotes.iter().flat_map(|quote| &quote.calls);
         let mut calls = Vec::from_iter(lines.iter().rev().flat_map(Line::calls).chain(recorded));
         calls.retain(|other| self.world.cheat_step(other.call).is_none());
         calls.sort_by_key(|other| other.call != call.call);
@@ -242,7 +251,7 @@ impl<'a> Search<'a> {
     fn add_funded(&mut self, lines: &mut Vec<Line>, call: Transaction) {
         if !call.value.is_zero()
             && !is_actor(call.sender)
-            && self.state_after(lines).is_some_and(|state| state.balance(call.sender) < call.value)
+            && self.replayer.state_after(lines).is_some_and(|state| state.balance(call.sender) < call.value)
         {
             lines.extend(self.deal(&call));
         }
@@ -261,7 +270,7 @@ impl<'a> Search<'a> {
             let payments = line.calls().iter().filter(|call| !call.value.is_zero()).filter_map(|call| self.deal(call));
             let funded = [kept.clone(), payments.collect(), vec![line.clone()]].concat();
             let mut tries = [[kept.clone(), vec![line]].concat(), funded].into_iter();
-            let fits = |search: &mut Self, lines: &[Line]| match search.end(lines) {
+            let fits = |search: &mut Self, lines: &[Line]| match search.replayer.end(lines) {
                 Some(End::Fails) | None => false,
                 Some(end) => end == End::Succeeds || at + 1 == count,
             };
@@ -278,7 +287,7 @@ impl<'a> Search<'a> {
             let now = cost(self.suite, &lines);
             neighbours.retain(|(cost, _)| *cost < now);
             neighbours.sort_by_key(|(cost, _)| *cost);
-            match neighbours.into_iter().find(|(_, lines)| self.gas < 2 * GAS && self.shows(lines)) {
+            match neighbours.into_iter().find(|(_, lines)| self.replayer.gas < MAX_GAS && self.replayer.shows(lines)) {
                 Some((_, simpler)) => lines = simpler,
                 None => return lines,
             }
@@ -309,6 +318,8 @@ impl<'a> Search<'a> {
                 let waits = self.quotes(&lines[..at], |quote| quote.calls.is_empty() && !quote.is_modifiers);
                 all.extend(waits.into_iter().map(|wait| replaced(at..at + 1, &[Line::Kept(wait), at_once.clone()])));
                 all.push(replaced(at..at + 1, &[at_once]));
+                let in_same_block = Transaction { env: EnvStep { blocks: 0, ..call.env }, ..call.clone() };
+                all.push(replaced(at..at + 1, &[Line::Added(in_same_block)]));
             }
             for change in
                 self.simpler(&lines[..at], call).into_iter().flat_map(|choices| choices.into_iter().take(MAX_VARIANTS))
@@ -321,128 +332,6 @@ impl<'a> Search<'a> {
         }
         all
     }
-
-    fn shows(&mut self, lines: &[Line]) -> bool {
-        let is_candidate = match self.end(lines) {
-            Some(End::Violates) => true,
-            Some(_) => !self.is_seen,
-            None => false,
-        };
-        is_candidate && (self.is_evident || self.gas < 2 * GAS && self.judged(lines).is_some())
-    }
-
-    /// The finding with the calls of some lines, if its oracle says the same of them.
-    fn judged(&mut self, lines: &[Line]) -> Option<Finding> {
-        let (finding, sequence) = (self.finding, sequence(self.suite, lines)?);
-        self.gas += GAS_OF_JUDGEMENT;
-        let same = self.oracles.without_search(|oracles| {
-            let confirmed = triage(self.world, oracles, sequence.clone(), finding.violation).ok();
-            tracing::debug!(is_confirmed = confirmed.is_some(), calls = %sequence.to_json(&self.world.calls), "an edit is judged");
-            let confirmed = confirmed?;
-            let [ours, theirs] = [&sequence, &confirmed.sequence].map(|it| Script::of(self.world, it).steps);
-            (ours == theirs).then(|| confirmed.into_finding(oracles, finding.level, finding.discovery))
-        })?;
-        (same.what == finding.what).then(|| Finding { id: finding.id.clone(), ..same })
-    }
-
-    fn state_after(&mut self, lines: &[Line]) -> Option<Snapshot> {
-        self.replay(&transactions(lines, self.suite.start.moment().timestamp))
-    }
-
-    /// `None` if an earlier call fails, or a statement lacks one that it needs.
-    fn end(&mut self, lines: &[Line]) -> Option<End> {
-        completed(self.suite, lines)?;
-        let mut calls = transactions(lines, self.suite.start.moment().timestamp);
-        let Some(last) = calls.pop() else { return Some(End::Succeeds) };
-        let state = self.replay(&calls)?;
-        let (succeeded, violates, _) = self.run(&state, &last);
-        Some(match (violates && !lines.last()?.calls().is_empty(), succeeded) {
-            (true, _) => End::Violates,
-            (false, true) => End::Succeeds,
-            (false, false) => End::Fails,
-        })
-    }
-
-    /// The state after calls that all succeed. A prefix of the latest ones runs once.
-    fn replay(&mut self, calls: &[Transaction]) -> Option<Snapshot> {
-        let common = self.latest.iter().zip(calls).take_while(|((known, _), call)| known == *call).count();
-        self.latest.truncate(common);
-        let mut state = self.latest.last().map_or(&self.suite.start, |(_, state)| state).clone();
-        for call in &calls[common..] {
-            let (succeeded, violates, after) = self.run(&state, call);
-            // A test ends at its first failing check.
-            state = (succeeded && !(violates && self.is_evident)).then_some(after)?;
-            self.latest.push((call.clone(), state.clone()));
-        }
-        Some(state)
-    }
-
-    /// Whether a call succeeds, whether it has the violation, and the state after it.
-    fn run(&mut self, state: &Snapshot, call: &Transaction) -> (bool, bool, Snapshot) {
-        let world = self.world;
-        let (outcome, after) = world.world.act(&mut self.executor, &world.calls, Action::Call(call), state);
-        self.gas += outcome.gas.max(GAS_OF_CALL);
-        let has_code = call.at.is_none_or(|at| state.has_code(at));
-        let violates = self.oracles.judge(&self.executor, &outcome).contains(&self.finding.violation);
-        (has_code && outcome.status == Status::Success, violates, after)
-    }
-}
-
-/// Another value for one part of a call.
-#[derive(Debug, Clone, PartialEq)]
-enum Change {
-    Sender(Address),
-    Value(U256),
-    At(Address),
-    Argument(usize, Value),
-}
-
-impl Change {
-    fn apply(&self, call: &mut Transaction) {
-        match self {
-            Self::Sender(sender) => call.sender = *sender,
-            Self::Value(value) => call.value = *value,
-            Self::At(at) => call.at = Some(*at),
-            Self::Argument(at, value) => call.arguments[*at] = value.clone(),
-        }
-    }
-
-    /// An added line with this change of `call` made wherever it has the same value.
-    fn everywhere(&self, world: &Harness, call: &Transaction, line: &Line) -> Line {
-        let Line::Added(other) = line else { return line.clone() };
-        let mut other = other.clone();
-        let (old, new) = match self {
-            Self::Sender(sender) => (Value::Address(call.sender), Value::Address(*sender)),
-            Self::Value(value) => (Value::Uint(call.value, 256), Value::Uint(*value, 256)),
-            Self::At(_) => return line.clone(),
-            Self::Argument(at, value) => (call.arguments[*at].clone(), value.clone()),
-        };
-        if let (Value::Address(old), Value::Address(new)) = (&old, &new) {
-            map_accounts(&world.calls, &mut other, &|account| if account == *old { *new } else { account });
-        } else if let Some((old, new)) = old.as_word().zip(new.as_word()).filter(|(old, _)| !old.is_zero()) {
-            other.replace_words(&world.calls, |_, word| (word == U256::from_be_bytes(old.0)).then(|| new.into()));
-        }
-        Line::Added(other)
-    }
-}
-
-fn is_of_same_type(one: &Value, other: &Value) -> bool {
-    match (one, other) {
-        (Value::Array(ours), Value::Array(theirs)) => {
-            ours.first().zip(theirs.first()).is_some_and(|(a, b)| is_of_same_type(a, b))
-        }
-        _ => one.as_type().is_some() && one.as_type() == other.as_type(),
-    }
-}
-
-fn distinct(changes: impl Iterator<Item = Change>) -> Vec<Change> {
-    let mut kept = Vec::new();
-    for change in changes {
-        if !kept.contains(&change) {
-            kept.push(change);
-        }
-    }
-    kept
 }
 
 /// Notes which accounts of the tests have taken the parts of the finding's.
@@ -452,40 +341,4 @@ fn learn_cast(cast: &mut BTreeMap<Address, Address>, own: &Transaction, made: &T
     for (own, made) in [(own.sender, made.sender)].into_iter().chain(arguments).filter(|(own, _)| is_actor(*own)) {
         cast.entry(own).or_insert(made);
     }
-}
-
-/// The calls of a finding in another world of its contract. Those that this world lacks are left out, unless it is the last.
-fn transplanted(finding: &Finding, to: &Harness) -> Option<Vec<Transaction>> {
-    let from = &*finding.harness;
-    let script = Script::of(from, &finding.sequence);
-    let own = script
-        .own()
-        .iter()
-        .filter_map(|step| step.transaction())
-        .filter(|call| from.cheat_step(call.call).is_none() || std::ptr::eq(from, to));
-    let own = own.filter(|call| from.cheat_step(call.call) != Some(CheatStep::Mark) && !from.is_test_call(call.call));
-    if std::ptr::eq(from, to) {
-        return Some(own.cloned().collect());
-    }
-    let ids = || (0..to.calls.instances().len() as u16).map(InstanceId);
-    let is_token = |harness: &Harness, id| harness.calls.instance(id).interface.is_token();
-    let counterpart = |id: InstanceId| {
-        let same = ids().find(|other| from.contract_of(id).is_some() && to.contract_of(*other) == from.contract_of(id));
-        same.or_else(|| {
-            ids().skip(1).find(|other| is_token(from, id) && is_token(to, *other) && !to.calls.is_created(*other))
-        })
-    };
-    let moved =
-        |account| from.calls.at(account).and_then(counterpart).map_or(account, |id| to.calls.instance(id).address);
-    let translated = |call: &Transaction| {
-        let target = counterpart(call.call.target).filter(|_| call.is_plain())?;
-        let function = to.calls.instance(target).interface.by_signature(&from.calls.function(call.call).signature)?.id;
-        // The address of a created contract comes from the tests.
-        let at = to.calls.is_created(target).then(|| call.at.unwrap_or(from.calls.instance(call.call.target).address));
-        let mut call = Transaction { call: CallId { target, function }, at, ..call.clone() };
-        map_accounts(&to.calls, &mut call, &moved);
-        Some(call)
-    };
-    translated(finding.sequence.transactions.last()?)?;
-    Some(own.filter_map(translated).collect())
 }

@@ -1,6 +1,9 @@
 //! Writes the body of a test from the lines of an [`Edit`].
 
-use super::{Plan, wording::outcome};
+use super::{
+    Plan,
+    wording::{bug_lines, outcome},
+};
 use crate::{
     error::RegressionError,
     model::{ExpectedEnd, Statement, TestStep},
@@ -33,13 +36,11 @@ impl Plan<'_> {
         let (function, expectation) = self.name.trim_start_matches("test_").rsplit_once('_').unwrap_or_default();
         let expectation = self.finding().and_then(outcome).unwrap_or(expectation);
         let name = edit.name(function, expectation).unwrap_or_else(|| self.name.clone());
-        let title = self
-            .finding()
-            .filter(|it| it.proof.annotation().is_none())
-            .map(|it| format!("Regression test: {}.", it.what));
+        let likeness = edit.comment();
+        let bug = self.finding().map(|finding| bug_lines(finding, &self.replay.last, likeness.is_some()));
         // The rest of the comment has the rule and forge's settings.
         let settings = self.comment.iter().filter(|line| line.starts_with("forge-config")).cloned();
-        let comment = edit.comment().or(title).into_iter().chain(settings).collect();
+        let comment = likeness.into_iter().chain(bug.unwrap_or_default()).chain(settings).collect();
         Self { needs: Needs { balances, blocks, ..Needs::default() }, name, comment, edit: Some(edit), ..self.clone() }
     }
 

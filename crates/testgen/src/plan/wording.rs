@@ -1,7 +1,7 @@
 //! The name of a finding's test, the rule in its comment, and the message with which it fails.
 
-use crate::{law::compares_blocks, outcome::has_to_succeed, spelling::variable_name};
-use bellwether_finding::{Finding, failed_clause};
+use crate::{last_step::Replay, law::compares_blocks, outcome::has_to_succeed, spelling::variable_name};
+use bellwether_finding::{Finding, ending, failed_clause};
 use bellwether_oracle::{
     experiment::{Effect, Law},
     oracle::{Cause, TOKENS_TAKEN, is_attack, traits},
@@ -105,9 +105,18 @@ fn comparison_words(operator: &str, left: &Expression, right: &Expression) -> Op
     Some(match (noun(left), noun(right)) {
         (Some(left), _) if is_complete => format!("{left} {relation}"),
         (Some(left), Some(right)) => format!("{left} {relation} {right}"),
-        (left, right) if matches!(operator, "==" | "!=") => format!("keeps {} consistent", left.or(right)?),
-        (left, right) => format!("keeps {} in bounds", left.or(right)?),
+        _ if matches!(operator, "==" | "!=") => format!("keeps {} consistent", subject([left, right])?.1),
+        _ => format!("keeps {} in bounds", subject([left, right])?.1),
     })
+}
+
+/// The side that a comparison is about, and its words. Those of a calculation are the words for its first value.
+fn subject(sides: [&Expression; 2]) -> Option<(usize, String)> {
+    fn first_noun(value: &Expression) -> Option<String> {
+        noun(value).or_else(|| value.parts().into_iter().find_map(first_noun))
+    }
+    let by = |words: fn(&Expression) -> Option<String>| (0..2).find_map(|side| Some((side, words(sides[side])?)));
+    by(noun).or_else(|| by(first_noun))
 }
 
 /// The words for a value, with spaces between them; `None` for a calculation or a number.
@@ -142,6 +151,35 @@ pub(super) fn rule_lines(finding: &Finding) -> Option<Vec<String>> {
     Some(comment_lines(&format!("The rule: {rule}.")))
 }
 
+/// The lines of an edited test's comment that say what was wrong. Beside a comparison with its model, they say only what the
+/// test's own code does not.
+pub(super) fn bug_lines(finding: &Finding, last: &Replay<'_>, is_compared: bool) -> Vec<String> {
+    let function = last.transaction.as_ref().map_or("constructor", |call| &last.harness.calls.function(call.call).name);
+    let annotation = finding.proof.annotation().and_then(|broken| broken.written(&finding.harness));
+    let label = annotation.and_then(|annotation| annotation.message.as_ref());
+    let bug = match (has_to_succeed(finding), label) {
+        (_, Some(_)) | (None, None) if is_compared => return Vec::new(),
+        (_, Some(label)) => format!("`{function}` broke the rule \"{label}\""),
+        (Some(true), None) => format!("`{function}` reverted here with {}", error(last)),
+        (Some(false), None) => format!("`{function}` did not revert here"),
+        (None, None) if annotation.is_some() => return Vec::new(),
+        (None, None) => finding.what.clone(),
+    };
+    comment_lines(&format!("Regression test: {bug}."))
+}
+
+/// What the last call has reverted with: a custom error, a quoted message or a panic.
+fn error(last: &Replay<'_>) -> String {
+    let ending = ending(last.harness, &last.outcome);
+    match ending.strip_prefix("revert") {
+        Some("") => "no data".to_owned(),
+        // The arguments of an error follow from the test.
+        Some(error) if error.ends_with(')') => error.split('(').next().unwrap_or_default().trim().to_owned(),
+        Some(error) => error.trim().to_owned(),
+        None => ending,
+    }
+}
+
 /// Breaks a text between words, so that each line fits into the comment of a function.
 fn comment_lines(text: &str) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
@@ -163,7 +201,7 @@ pub(crate) fn failure_message(finding: &Finding) -> String {
     let Some((_, clause)) = broken.and_then(|broken| failed_clause(broken, &finding.harness)) else {
         return finding.what.clone();
     };
-    let mut forms = [Some(clause.to_string()), abridged(&clause)].into_iter().flatten();
+    let mut forms = [Some(clause.to_string()), abridged(&clause), direction(&clause)].into_iter().flatten();
     forms.find(|form| form.len() <= MAX_CLAUSE).map_or_else(|| finding.what.clone(), |form| format!("expected {form}"))
 }
 
@@ -171,6 +209,17 @@ pub(crate) fn failure_message(finding: &Finding) -> String {
 fn abridged(clause: &Expression) -> Option<String> {
     let (operator, [left, right]) = clause.comparison()?;
     Some(format!("{} {operator} {}", noun(left)?, noun(right)?))
+}
+
+/// `a lower rate` for `rate * duration <= funds + fees`.
+fn direction(clause: &Expression) -> Option<String> {
+    let (operator, [left, right]) = clause.comparison()?;
+    let (side, words) = subject([left, right])?;
+    Some(match (operator, side) {
+        ("==" | "!=", _) => format!("another {words}"),
+        ("<" | "<=", 0) | (">" | ">=", 1) => format!("a lower {words}"),
+        _ => format!("a higher {words}"),
+    })
 }
 
 /// The broken annotation, if its condition is what has to be true.
@@ -201,7 +250,8 @@ mod tests {
             ("nonces[user] >= old(nonces[user])", Some("noncesDoesNotFall")),
             ("queue.length < 10", Some("keepsQueueLengthInBounds")),
             ("!paused", Some("pausedIsFalse")),
-            ("a + b == c * 2", None),
+            ("rate * duration <= funds + fees", Some("keepsRateInBounds")),
+            ("1 + 1 == 2", None),
         ];
         for (clause, name) in cases {
             assert_eq!(clause_name(&parse_expression(clause).unwrap()).as_deref(), name);

@@ -9,7 +9,7 @@ use crate::{
     },
     written_tests::WrittenTest,
 };
-use bellwether_testgen::{FileChange, Finished, GeneratedTest, finish, run_test};
+use bellwether_testgen::{Behaviour, FileChange, Finished, GeneratedTest, finish, run_test};
 use bellwether_world::harness::Harness;
 use serde_json::{Value, json};
 use std::path::Path;
@@ -54,26 +54,33 @@ pub(crate) fn run(view: &View, test: &WrittenTest) -> Outgoing {
     }
 }
 
-/// The change that pins what the fixed code does, with the error. `None` if the test passes as it is.
-pub(crate) fn finished(view: &View, test: &WrittenTest) -> Result<Option<(FileChange, String)>, String> {
+/// The change that pins what the fixed code does, and the test's name after it.
+pub(crate) struct FinishedTest {
+    pub(crate) name: String,
+    pub(crate) change: FileChange,
+    pub(crate) behaviour: Behaviour,
+}
+
+/// `None` if the test passes as it is.
+pub(crate) fn finished(view: &View, test: &WrittenTest) -> Result<Option<FinishedTest>, String> {
     let Located { compiled: Compiled { project, verifier, .. }, world, text, .. } =
         locate(view, test).filter(|_| is_due(view, test)).ok_or("it was edited, or its finding is not fixed")?;
-    Ok(match finish(world, (&test.path, &text), &test.name, project, &mut verifier.compiler(project))? {
+    let others = test.others(project);
+    Ok(match finish(world, (&test.path, &text), &test.name, &others, project, &mut verifier.compiler(project))? {
         Finished::AsItIs => None,
-        Finished::Pinned { text: after, error } => {
-            Some((FileChange { path: test.path.clone(), before: Some(text), after }, error))
+        Finished::Pinned { text: after, name, behaviour } => {
+            let change = FileChange { path: test.path.clone(), before: Some(text), after };
+            Some(FinishedTest { name, change, behaviour })
         }
     })
 }
 
 /// Asks the client to make that change, unless the file has changed since.
-pub(crate) fn apply(view: &View, test: &WrittenTest, change: FileChange) -> Result<Outgoing, String> {
+pub(crate) fn apply(view: &View, name: String, change: FileChange) -> Result<Outgoing, String> {
     if file_edits::text(&view.documents, &change.path)? != change.before {
         return Err(format!("its file has changed; choose “{TITLE}” on its first line"));
     }
-    let edit =
-        written(view, &GeneratedTest { name: test.name.clone(), changes: vec![change], ..GeneratedTest::default() })?
-            .edit;
+    let edit = written(view, &GeneratedTest { name, changes: vec![change], ..GeneratedTest::default() })?.edit;
     Ok(Outgoing::ApplyEdit(Box::new(edit), None))
 }
 
@@ -107,7 +114,7 @@ pub(super) fn finish_command(view: &View, arguments: &[Value]) -> Result<Outgoin
     let [Value::String(id)] = arguments else { return Err("the argument must be the id of one finding".to_owned()) };
     let test = records(view).find(|test| test.finding == *id).ok_or("no test was written for this finding")?;
     let done = finished(view, &test).and_then(|change| match change {
-        Some((change, _)) => apply(view, &test, change),
+        Some(FinishedTest { name, change, .. }) => apply(view, name, change),
         None => Ok(Outgoing::Show(MessageType::INFO, format!("{} passes as it is.", test.name))),
     });
     done.map_err(|why| format!("{} cannot be finished: {why}", test.name))

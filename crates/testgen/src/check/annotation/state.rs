@@ -184,7 +184,11 @@ impl<'a> Stored<'a> {
                 let members = layout.structs.get(ty).ok_or(HIDDEN)?;
                 let member = members.iter().rfind(|member| member.name == name).ok_or(HIDDEN)?;
                 let (offset, byte) = start_of(member);
-                let slot = if offset.is_zero() { self.slot } else { format!("{} + {offset}", self.slot) };
+                let slot = match self.slot.parse::<u64>() {
+                    _ if offset.is_zero() => self.slot,
+                    Ok(first) => (U256::from(first) + offset).to_string(),
+                    Err(_) => format!("{} + {offset}", self.slot),
+                };
                 let sample = self.sample.map(|it| Sample { slot: it.slot.wrapping_add(offset), ..it });
                 Ok(Self { slot, byte, ty: &member.ty, sample })
             }

@@ -173,6 +173,11 @@ impl Clauses<'_, '_> {
         let expression = &without_subtraction(expression);
         let (parts, codes) = self.operands(expression)?;
         let is_signed = is_signed(expression, &parts);
+        if let Expression::Binary("+", _) = expression
+            && let [Ok(left), Ok(right)] = [0, 1].map(|at| bare(&codes[at]).parse::<u64>())
+        {
+            return Ok(self.writer.literal(Class::Unsigned, U256::from(left) + U256::from(right)));
+        }
         let class = match expression {
             _ if expression.comparison().is_some() => Class::Bool,
             Expression::Conditional(_) if !is_signed => parts[1].class,
@@ -205,7 +210,11 @@ impl Clauses<'_, '_> {
         let values = arguments.iter().map(|argument| self.term(argument)).collect::<Result<Vec<_>>>()?;
         match (Class::of(own), &values[..]) {
             (Some(Class::Address), [only]) if only.class == Class::Address => return Ok(only.clone()),
-            (Some(Class::Unsigned), [only]) if own == "uint256" && only.is_unsigned_name() => return Ok(only.clone()),
+            (Some(Class::Unsigned), [only])
+                if own == "uint256" && only.class == Class::Unsigned && is_typed_value(&arguments[0]) =>
+            {
+                return Ok(only.clone());
+            }
             (Some(class), [only]) => {
                 let narrow = format!("{own}({})", only.code);
                 let is_narrow = matches!(class, Class::Unsigned | Class::Signed)
@@ -262,9 +271,18 @@ impl Clauses<'_, '_> {
             .name(found.find(|(_, getter)| getter.owner == self.broken.account && getter.signature == signature)?.0)
     }
 
+    pub(super) fn has_result(&self, expression: &Expression) -> bool {
+        expression.any(&|part| part.name().is_some_and(|name| name == "$result" || self.is_result(name)))
+    }
+
     fn is_result(&self, name: &str) -> bool {
         self.position.function().is_some_and(|called| called.outputs.iter().any(|output| output.name == name))
     }
+}
+
+/// Whether an expression has a type of its own, and needs no parentheses.
+fn is_typed_value(expression: &Expression) -> bool {
+    matches!(expression, Expression::Name(_) | Expression::Member(..) | Expression::Index(_) | Expression::Call(..))
 }
 
 /// The name at the start of a chain of members and indices.
