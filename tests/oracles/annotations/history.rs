@@ -9,6 +9,7 @@ fn payments_add_up_across_calls() {
             "/// #if_succeeds $received(msg.sender) <= $paid(msg.sender); => {verdict}
             contract A {{ mapping(address => uint) held; uint joined;
                 /// #if_succeeds $paid(msg.sender) >= held[msg.sender] - joined; => holds
+                /// #if_succeeds $paid(msg.sender) == old($paid(msg.sender)) + msg.value; => holds
                 function put() external payable {{ held[msg.sender] += msg.value {bonus}; joined++; }}
                 /// #if_succeeds $received(msg.sender) == old($received(msg.sender)) + amount; => holds
                 function take(uint amount) external {{ held[msg.sender] -= amount; payable(msg.sender).transfer(amount); }} }}"

@@ -94,7 +94,8 @@ pub enum Operation {
     Ghost,
     /// Ends the fork, and then sets the ghost value with this key to the second argument.
     SetGhost,
-    /// Returns all that an account has sent to the contract. The second argument is a token, or zero for ether.
+    /// Returns all that an account has sent to the contract. The second argument is a token, or zero for ether. The
+    /// number is 1 inside `old()`, which leaves out `msg.value`.
     Paid,
     /// The same for what the contract has sent to the account.
     Received,

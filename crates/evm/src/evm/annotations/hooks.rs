@@ -60,7 +60,12 @@ fn inside(
             evaluation.has_read_history = true;
             let (from, to) =
                 if hook.operation == Operation::Paid { (address(first), contract) } else { (contract, address(first)) };
-            return Ok(Route { token: address(second), from, to }.total(machine));
+            let route = Route { token: address(second), from, to };
+            // The ether of a call arrives before its first instruction.
+            let of_call = Route { token: Address::ZERO, from: interpreter.input.caller_address, to: contract };
+            let is_left_out = hook.number == 1 && route == of_call;
+            let left_out = if is_left_out { interpreter.input.call_value } else { U256::ZERO };
+            return Ok(route.total(machine).saturating_sub(left_out));
         }
         Operation::Pretend => {
             evaluation.has_read_history = true;

@@ -45,7 +45,8 @@ impl<'a> Writer<'a> {
             (name, [account, token @ ..]) if token.len() <= 1 => {
                 let words = self.addresses([Some(account), token.first()], scope)?;
                 let operation = if name == Some("$paid") { Operation::Paid } else { Operation::Received };
-                self.runtime.hook(self.hook(operation, 0), [&words[0], &words[1]])
+                let is_old = scope.outside_old.is_some();
+                self.runtime.hook(self.hook(operation, u16::from(is_old)), [&words[0], &words[1]])
             }
             _ => return invalid(format!("`{callee}` takes an account, and a token unless it is ether")),
         };
