@@ -159,6 +159,24 @@ fn the_search_splits_an_exit_in_halves() {
 }
 
 #[test]
+fn a_half_that_has_to_wait_for_the_next_block_is_not_lost() {
+    let members = "mapping(address => uint) saved; mapping(address => uint) last;
+        function put() external payable { saved[msg.sender] += msg.value; }
+        function take(uint n) external {
+            require(last[msg.sender] != block.number); last[msg.sender] = block.number;
+            saved[msg.sender] -= n; payable(msg.sender).transfer(n); }";
+    let half = "alice: take(500000000000000000)";
+    let calls = format!("alice: put{{value: {ETHER}}}(); {half}; {half}");
+    // This wait uses up that of the cash-out.
+    let is_first = Cell::new(true);
+    let found = given::findings_after(&build(members), "A", &calls, |call| {
+        let waits = call.value.is_zero() && is_first.replace(false);
+        if waits { Transaction { env: EnvStep::of_seconds(3_650 * EnvStep::DAY), ..call } } else { call }
+    });
+    assert_eq!(headlines(&found), [""; 0]);
+}
+
+#[test]
 fn a_fee_for_each_call_is_no_lost_half() {
     let members = "mapping(address => uint) saved;
         function put() external payable { saved[msg.sender] += msg.value - 0.4 ether; }

@@ -210,12 +210,20 @@ impl History {
         Some(self.clone().with(lab, &record))
     }
 
-    /// Like `then`, but waits if a guard of the call compares the block's timestamp with a later one.
+    /// Like `then`, but waits if a guard of the call compares the block's timestamp or number with one that has not passed.
     pub(super) fn then_or_later(&self, lab: &mut Lab<'_>, call: &Transaction) -> Option<Self> {
         self.then(lab, call.clone()).or_else(|| {
             let now = self.now().saturating_add(call.env.seconds);
             let mut guards = lab.runner.executor.observation().branches.iter().rev().take(GUARD_BRANCHES);
-            let opens_at = guards.find_map(|branch| awaited_time(branch, now))?;
+            let block = self.state.moment().number.saturating_add(call.env.blocks);
+            let reads_number = lab.harness.calls.block_reads.number;
+            let opens_at = guards.find_map(|branch| {
+                if let Some(time) = awaited(branch, now) {
+                    return Some(time);
+                }
+                let blocks = awaited(branch, block)? - block;
+                reads_number.then(|| now.saturating_add(blocks * EnvStep::BLOCK_TIME))
+            })?;
             self.then(lab, self.at(opens_at, call))
         })
     }
@@ -331,10 +339,10 @@ impl History {
     }
 }
 
-/// The future timestamp that a branch compares the present one with.
-fn awaited_time(branch: &Branch, now: u64) -> Option<u64> {
+/// The first timestamp or block number after the one that a branch compares the present one with.
+fn awaited(branch: &Branch, now: u64) -> Option<u64> {
     let (earlier, later) = (branch.left.min(branch.right), branch.left.max(branch.right));
-    // Both `>` and `>=` pass one second later.
+    // Both `>` and `>=` pass one step later.
     (earlier == U256::from(now) && later.bit_len() <= 48).then(|| later.to::<u64>() + 1)
 }
 
