@@ -1,9 +1,10 @@
 //! Conditions that a real chain has and a plain world lacks: crowds, batches, unusual tokens, a gas cap, and the accounts of tests.
 
-use crate::support::{campaign::fuzz_contracts, report::report, sandbox::Sandbox};
+use crate::support::{campaign::fuzz_contracts, report::report, sandbox::Sandbox, sequences};
 use bellwether_finding::{Finding, Saved};
 use bellwether_oracle::proof::Assumption;
-use bellwether_source::project::Level;
+use bellwether_source::project::{Config, Level};
+use bellwether_world::input::{Setup, SetupStep, Transaction};
 use std::sync::Arc;
 
 const IERC20: &str = "interface IERC20 {
@@ -131,6 +132,25 @@ fn a_rule_that_needs_a_wrong_dependency_is_no_alarm() {
             function tally() external { seen = shelf.count(msg.sender); } }",
         4_000,
     );
+}
+
+#[test]
+fn a_dependency_is_no_less_wrong_after_a_strangers_attempt_to_set_it() {
+    let source = "contract Shelf { uint256 public count; function put() external { count++; } }
+        contract C { Shelf public shelf; address owner = msg.sender;
+            function setShelf(address shelf_) external {
+                require(msg.sender == owner && address(shelf) == address(0)); shelf = Shelf(shelf_); }
+            /// #succeeds_if address(shelf) != address(0);
+            function buy() external { shelf.put(); } }";
+    let harness = Arc::new(sequences::harness(&project(source, "").build(), "C"));
+    let mut sequence = sequences::parse(&harness, "setShelf(alice); bob: buy()");
+    let mut steps = sequence.setup.steps().to_vec();
+    let wiring = steps.iter_mut().find(|step| step.call_id() == sequence.transactions[0].call).unwrap();
+    *wiring = SetupStep::Call(Transaction { sender: sequence.transactions[1].sender, ..wiring.as_call() });
+    sequence.setup = Setup::new(steps).unwrap();
+    let found = sequences::triage(&harness, &Config::default(), &sequence);
+    let broken = found.iter().find(|it| it.violation.oracle == "annotation").unwrap();
+    assert!(broken.proof.assumptions.contains(&Assumption::OtherWiring), "{:?}", broken.proof.assumptions);
 }
 
 #[test]

@@ -40,13 +40,17 @@ fn wire_as_planned(case: &Case, sequence: &mut Sequence) {
             steps.extend(own.drain(..at));
             let mut call = own.remove(0).as_call();
             restore_dependencies(case, &mut call, &original);
+            // Another sender may have failed to set the dependency, and so left that to a later call.
+            if call.sender != original.sender
+                && let Some(late) = late_call(sequence, &original)
+            {
+                restore_dependencies(case, late, &original);
+            }
             steps.push(SetupStep::of_call(call));
         } else if planned.transaction().is_none() {
             steps.push(planned.clone());
         } else if passes_dependency(harness, &original) {
-            // The last call may check its own arguments.
-            let earlier = sequence.transactions.split_last_mut().map_or(&mut [][..], |(_, earlier)| earlier);
-            match earlier.iter_mut().find(|call| call.call == original.call) {
+            match late_call(sequence, &original) {
                 Some(late) => restore_dependencies(case, late, &original),
                 None if is_initializer_of_main(harness, &original) => {}
                 None => steps.push(planned.clone()),
@@ -55,6 +59,12 @@ fn wire_as_planned(case: &Case, sequence: &mut Sequence) {
     }
     steps.extend(own);
     sequence.setup = Setup::new(steps).unwrap_or_else(|| sequence.setup.clone());
+}
+
+/// The first transaction that calls the function of a setup step. The last one does not count: it may check its own arguments.
+fn late_call<'s>(sequence: &'s mut Sequence, step: &Transaction) -> Option<&'s mut Transaction> {
+    let (_, earlier) = sequence.transactions.split_last_mut()?;
+    earlier.iter_mut().find(|call| call.call == step.call)
 }
 
 fn is_initializer_of_main(harness: &Harness, call: &Transaction) -> bool {
