@@ -22,7 +22,12 @@ use bellwether_source::{
 };
 use bellwether_world::harness::HarnessKind;
 use serde_json::json;
-use std::{collections::BTreeMap, path::PathBuf, process::ExitCode, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+    process::ExitCode,
+    sync::Arc,
+};
 
 /// The default time for fuzzing, in seconds. Heuristic.
 const SECONDS: u32 = 5;
@@ -89,7 +94,10 @@ fn find(arguments: &Arguments, setup: &RunSetup, seed: u64) -> Result<Vec<Facts>
         let similar = suggestion(contract, build.contracts.iter().map(|it| it.name.as_str()));
         bail!("{}: no contract is called `{contract}`{similar}", arguments.path.display());
     };
-    let definitions = definitions(&build, id, function)?;
+    let mut definitions = definitions(&build, id, function)?;
+    if function.is_empty() {
+        leave_out_dependencies(&build, contract, &mut definitions);
+    }
 
     let warn = Box::new(|warning: &str| output::note(&format!("warning: {warning}")));
     let store = CorpusStore::in_cache(&cache_folder(project), project.original_root(), warn);
@@ -116,7 +124,7 @@ fn find(arguments: &Arguments, setup: &RunSetup, seed: u64) -> Result<Vec<Facts>
     Ok(all)
 }
 
-/// The definitions of a contract's functions with this name, or without one those of its own state-changing external functions.
+/// The definitions of a contract's functions with this name, or without one those of its state-changing external functions.
 fn definitions(build: &Build, id: ContractId, name: &str) -> Result<Vec<SourceRange>> {
     let contract = build.contract(id);
     let bases = Lineage::of(build, contract.source, &contract.name).contracts;
@@ -132,7 +140,7 @@ fn definitions(build: &Build, id: ContractId, name: &str) -> Result<Vec<SourceRa
         "" => {
             let changes_state =
                 matches!(build.semantics().at((source, node.span)).mutability(), "nonpayable" | "payable");
-            node.selector.is_some() && changes_state && !build.source(source).foreign
+            node.selector.is_some() && changes_state
         }
         _ => node.name == name,
     };
@@ -146,6 +154,25 @@ fn definitions(build: &Build, id: ContractId, name: &str) -> Result<Vec<SourceRa
         bail!("`{}` has no function `{name}`{similar}", contract.name);
     }
     Ok(wanted)
+}
+
+/// Removes the functions that a contract inherits from dependencies, and says so. A contract that has only those keeps them.
+fn leave_out_dependencies(build: &Build, contract: &str, definitions: &mut Vec<SourceRange>) {
+    let (inherited, own): (Vec<_>, Vec<_>) = definitions.iter().partition(|(source, _)| build.source(*source).foreign);
+    if own.is_empty() {
+        return;
+    }
+    let names = |definitions: &[SourceRange]| {
+        BTreeSet::from_iter(definitions.iter().map(|definition| build.semantics().at(*definition).name()))
+    };
+    let left_out = Vec::from_iter(names(&inherited).difference(&names(&own)).copied());
+    if let Some(first) = left_out.first() {
+        output::note(&format!(
+            "note: the functions from dependencies are left out ({}); name one as `{contract}.{first}`",
+            left_out.join(", ")
+        ));
+    }
+    *definitions = own;
 }
 
 /// The contract itself, or else the deployable ones that have its code.

@@ -109,6 +109,16 @@ fn a_function_with_many_paths_and_a_wide_struct_says_what_is_left_out() {
 }
 
 #[test]
+fn hashed_slots_and_inherited_functions_are_not_left_out_silently() {
+    let base = "pragma solidity ^0.8.20; contract Base { uint n; function inherited() external { n++; } }";
+    let source = "pragma solidity ^0.8.20; import '../lib/base/Base.sol';
+        contract A is Base { function lock() external { assembly { sstore(0x123456789abcdef, 1) } } }";
+    let project = Project::files(&[("src/A.sol", source), ("lib/base/Base.sol", base), ("foundry.toml", "")]);
+    let (code, text) = explain(&project, "A");
+    assert!(code == 0 && text.contains("storage without a name") && text.contains("`A.inherited`"), "{text}");
+}
+
+#[test]
 fn a_wrong_name_gets_the_right_one() {
     let project = Project::files(&[("src/Market.sol", MARKET)]);
     for (subject, words) in [("Markt.mint", "did you mean `Market`"), ("Market.acept", "did you mean `accept`")] {

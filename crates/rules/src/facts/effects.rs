@@ -93,11 +93,12 @@ pub(super) fn sets(names: Names<'_>) -> Option<Fact> {
     }
     let mut items = Vec::from_iter(ordered.into_iter().map(|write| assignment(names, write)));
     let (run, contract) = (names.run, names.reader.account);
-    if run.observed.as_ref().is_some_and(|observed| !observed.unnamed.is_empty()) {
+    let others = BTreeSet::from_iter(run.before.changes(&run.after).into_iter().map(|(account, ..)| account));
+    // A call that changes no variable is not observed.
+    if run.observed.as_ref().map_or(others.contains(&contract), |observed| !observed.unnamed.is_empty()) {
         items.push("storage without a name".to_owned());
     }
     let is_token = |account: Address| run.ledger.entries().any(|(asset, ..)| asset.token() == Some(account));
-    let others = BTreeSet::from_iter(run.before.changes(&run.after).into_iter().map(|(account, ..)| account));
     let others =
         Vec::from_iter(others.into_iter().filter(|it| *it != contract && !is_token(*it)).map(|it| names.account(it)));
     items.extend((!others.is_empty()).then(|| format!("storage of {}", joined(&others))));
