@@ -89,9 +89,17 @@ impl VerifyError {
 /// How a test ends in Bellwether's EVM.
 #[expect(clippy::large_enum_variant, reason = "there is one for each run")]
 pub(super) enum VerifiedEnd {
-    Passed(Vec<FailedCall>),
+    Passed(Pass),
     Failed(Failure),
     NotRun(String),
+}
+
+/// The calls of a test that has passed.
+#[derive(Default)]
+pub(super) struct Pass {
+    pub(super) reverted: Vec<FailedCall>,
+    /// The selectors of those that have succeeded.
+    succeeded: Vec<[u8; 4]>,
 }
 
 /// A call of a test that has reverted.
@@ -236,9 +244,9 @@ impl<'a> CompiledTest<'a> {
         contract.definitions().find(|member| member.name() == self.name).unwrap_or(contract)
     }
 
-    /// A unit test of the project that fails where the same function reverts with the same error. Generated tests, such as those
-    /// in `written`, do not count: they may be waiting to be finished too.
-    pub(super) fn other_test_that_fails_at(&self, call: &CallNode, written: &[String]) -> Option<&str> {
+    /// A unit test of the project that fails where the same function reverts with the same error, unless another one still gets
+    /// through that function. Generated tests, such as those in `written`, do not count: they may be waiting to be finished too.
+    pub(super) fn test_of_broken_function(&self, call: &CallNode, written: &[String]) -> Option<&str> {
         let members = self.build.semantics().view(self.build.contract(self.contract)).members().collect::<Vec<_>>();
         let is_unit_test = |member: &Tree<'_>| {
             let has_no_parameter = member.as_function().is_some_and(|function| function.parameters().count() == 0);
@@ -250,13 +258,19 @@ impl<'a> CompiledTest<'a> {
                 || written.iter().any(|name| name == test.name())
         };
         let others = members.into_iter().filter(|member| is_unit_test(member) && !is_generated(member));
-        let fails_alike = |name: &str| match (CompiledTest { name, ..self.clone() }).run(0) {
-            Ok(VerifiedEnd::Failed(Failure { call: Some(FailedCall { node, .. }), .. })) => {
-                node.selector() == call.selector() && node.output == call.output
+        let mut failing = None;
+        for name in others.map(Tree::name) {
+            match (CompiledTest { name, ..self.clone() }).run(0) {
+                Ok(VerifiedEnd::Passed(pass)) if pass.succeeded.contains(&call.selector()?) => return None,
+                Ok(VerifiedEnd::Failed(Failure { call: Some(FailedCall { node, .. }), .. }))
+                    if node.selector() == call.selector() && node.output == call.output =>
+                {
+                    failing = failing.or(Some(name));
+                }
+                _ => {}
             }
-            _ => false,
-        };
-        others.map(Tree::name).find(|name| fails_alike(name))
+        }
+        failing
     }
 
     /// Deploys the test contract, calls `setUp()`, then the test. Before `setUp()`, the contract skips some nonces.
@@ -281,7 +295,7 @@ impl<'a> CompiledTest<'a> {
         let calls = functions.map(|function| CallTarget::Account(address, function.selector().0.into()));
         let (progress, total) =
             (Progress::watch(&mut executor, programs, self.function()), statements(self.function()).len());
-        let mut failed_calls = Vec::new();
+        let mut pass = Pass::default();
         for target in std::iter::once(CallTarget::Create(address, world.creations[0].clone())).chain(calls) {
             let is_deployment = matches!(target, CallTarget::Create(..));
             let call = Call {
@@ -301,7 +315,9 @@ impl<'a> CompiledTest<'a> {
             let (progress, nodes) = (progress.borrow(), executor.observation().calls.nodes());
             let own = Vec::from_iter(nodes.iter().enumerate().filter(|(_, node)| node.depth == 1));
             let failed = own.iter().filter(|(_, node)| !node.success);
-            failed_calls = failed
+            pass.succeeded =
+                own.iter().filter(|(_, node)| node.success).filter_map(|(_, node)| node.selector()).collect();
+            pass.reverted = failed
                 .map(|(at, node)| FailedCall { statement: progress.statement_of(*at), node: (*node).clone() })
                 .collect();
             match TestResult::of(&outcome, executor.observation(), state.has_failed()) {
@@ -313,14 +329,14 @@ impl<'a> CompiledTest<'a> {
                     )));
                 }
                 TestResult::Failed | TestResult::Rejected | TestResult::NotRun(_) => {
-                    let call = failed_calls.pop().filter(|_| own.last().is_some_and(|(_, node)| !node.success));
+                    let call = pass.reverted.pop().filter(|_| own.last().is_some_and(|(_, node)| !node.success));
                     let statement = call.as_ref().and_then(|call| call.statement).or(progress.count().checked_sub(1));
                     let statements_left = statement.map(|at| total - at - 1);
                     return Ok(VerifiedEnd::Failed(Failure { outcome, call, statements_left }));
                 }
             }
         }
-        Ok(VerifiedEnd::Passed(failed_calls))
+        Ok(VerifiedEnd::Passed(pass))
     }
 }
 

@@ -65,7 +65,7 @@ pub fn finish(
 
     let rejected = match end {
         VerifiedEnd::NotRun(why) => return Err(why),
-        VerifiedEnd::Passed(mut reverted) => reverted.pop().filter(|call| {
+        VerifiedEnd::Passed(mut pass) => pass.reverted.pop().filter(|call| {
             call.statement.is_some_and(|at| written.expects_any_revert(at)) && !call.node.output.is_empty()
         }),
         VerifiedEnd::Failed(failure) => {

@@ -30,8 +30,8 @@ pub(super) fn pinned(
     others: &[String],
 ) -> Result<(String, String, Behaviour), String> {
     let (expectation, error, draft) = expectation(test, &call.node.output, file).ok_or("its setup fails")?;
-    if let Some(other) = test.other_test_that_fails_at(&call.node, others) {
-        return Err(format!("{other} now fails with {error} too, so the change may reject good calls"));
+    if let Some(other) = test.test_of_broken_function(&call.node, others) {
+        return Err(format!("{other} now fails with {error} too, and no test gets through that function"));
     }
     let at = call.statement.ok_or("a modifier reverts")?;
     let mut edits = ending_at(written, at, &expectation);

@@ -205,8 +205,8 @@ pub(super) fn sequence(suite: &Suite, lines: &[Line]) -> Option<Sequence> {
 pub(super) fn cost(suite: &Suite, lines: &[Line]) -> usize {
     let world = &suite.world;
     let of_line = |(at, line): (usize, &Line)| match line {
-        Line::Kept(_) => 2,
-        Line::Added(call) if world.cheat_step(call.call) == Some(CheatStep::Deal) => 3,
+        Line::Kept(_) => 4,
+        Line::Added(call) if world.cheat_step(call.call) == Some(CheatStep::Deal) => 5,
         Line::Added(call) => {
             let of_value = |(value, name): (Value, &str)| match &value {
                 _ if known(suite, &lines[..at], &value, name).is_some() => 0,
@@ -229,7 +229,7 @@ pub(super) fn cost(suite: &Suite, lines: &[Line]) -> usize {
                 _ => 4,
             };
             let of_wait = 3 * usize::from(call.env != EnvStep::default()) + usize::from(call.env.blocks > 0);
-            5 + values(world, call).map(of_value).sum::<usize>() + unusual_parts(suite, call) + of_wait
+            6 + values(world, call).map(of_value).sum::<usize>() + unusual_parts(suite, call) + of_wait
         }
     };
     // A reader compares the test with one other.

@@ -77,7 +77,7 @@ impl Subject {
                 break;
             }
         }
-        match edits.into_iter().min_by_key(|(_, edit)| (!edit.is_like_model(), !edit.is_near(), edit.cost)) {
+        match edits.into_iter().min_by_key(|(_, edit)| (!edit.is_near(), edit.cost)) {
             Some((same, edit)) => Self { finding: same, edit: Some(Arc::new(edit)), suite },
             None => Self { suite, ..Self::plain(finding) },
         }

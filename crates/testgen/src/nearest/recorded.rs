@@ -5,7 +5,7 @@ use crate::{
     progress::{PrankCall, Progress, statements},
     script::Script,
 };
-use alloy_primitives::Address;
+use alloy_primitives::{Address, keccak256};
 use bellwether_evm::evm::{
     CHEATCODE_ADDRESS, CallKind, CallNode, DEFAULT_SENDER, Executor, Moment, Snapshot, TestResult,
 };
@@ -193,6 +193,11 @@ fn has_run(harness: &Harness, executor: &Executor, (source, span): SourceRange) 
     })
 }
 
+fn is_expectation_of_revert(node: &CallNode) -> bool {
+    let is = |signature: &&str| node.input.starts_with(&keccak256(signature)[..4]);
+    node.target == CHEATCODE_ADDRESS && ["expectRevert()", "expectRevert(bytes4)", "expectRevert(bytes)"].iter().any(is)
+}
+
 /// The white space before a span on its line.
 fn indent_of(source: &Source, span: Span) -> &str {
     let line = source.text[..span.start as usize].rsplit('\n').next().unwrap_or_default();
@@ -261,7 +266,10 @@ impl Reader<'_> {
             let names = BTreeSet::from_iter(written.chain(statement.declares()).map(|it| it.name().to_owned()));
             let is_opaque = names.is_empty() && quote.is_pure() && progress.stores(at);
             self.writers.push(((!is_opaque).then_some(names), quote.clone()));
-            quotes.extend((!quote.is_pure()).then_some(quote));
+            // A helper that expects a revert fails in any state in which that call succeeds.
+            let nodes = &self.run.nodes[progress.calls_of(at, total)];
+            let expects_revert = quote.call.is_none() && nodes.iter().any(is_expectation_of_revert);
+            quotes.extend((!quote.is_pure() && !expects_revert).then_some(quote));
         }
         quotes
     }
