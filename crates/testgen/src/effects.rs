@@ -17,7 +17,7 @@ pub(super) struct Effects {
     /// The slots that the broken annotation reads. If the call changes none of them, also those that it does change. With a
     /// callback, also all that it writes.
     pub(super) slots: Vec<SlotAccess>,
-    /// Whether the return data counts, because the annotation reads no slot.
+    /// Whether the return data counts, because the annotation reads it, or no slot.
     pub(super) has_output: bool,
 }
 
@@ -28,7 +28,9 @@ impl Effects {
         let reads = finding.proof.annotation().into_iter().flat_map(|it| &it.reads).copied();
         let mut slots = BTreeSet::from_iter(reads.filter(|read| !PROXY_SLOTS.contains(&read.slot)));
         let is_succeeding_call = replay.outcome.status == Status::Success && !replay.is_deployment;
-        let has_output = slots.is_empty() && is_succeeding_call && !replay.outcome.output.is_empty();
+        let condition = finding.proof.annotation().and_then(|broken| broken.written(replay.harness)?.kind.condition());
+        let reads_result = condition.is_some_and(|condition| condition.mentions("$result"));
+        let has_output = (reads_result || slots.is_empty()) && is_succeeding_call && !replay.outcome.output.is_empty();
         // A fix may reject only the callback, whose revert the attacker hides.
         let has_callback = replay.transaction.as_ref().is_some_and(|call| call.callback.is_some());
         let changes_read_slot = slots.iter().any(is_changed);

@@ -144,6 +144,10 @@ impl Framework {
         let tokens = tokens(text);
         let declared = tokens.windows(2).filter(|pair| matches!(pair[0].text, "function" | "library"));
         names.extend(declared.map(|pair| pair[1].text.to_owned()));
+        // The first versions of `Vm` lack the overload that expects any error.
+        if text.contains("interface Vm") && !text.contains("function expectRevert()") {
+            self.cheatcodes.remove("expectRevert");
+        }
     }
 
     /// Whether this assertion, helper or library exists, and works.
@@ -168,5 +172,19 @@ impl Framework {
     /// The inherited names, which a variable must not shadow.
     pub(super) fn names(&self) -> impl Iterator<Item = &String> {
         self.helpers.iter()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_vm_has_expect_revert_only_with_its_plainest_overload() {
+        for (parameters, has_it) in [("bytes4", false), ("", true)] {
+            let mut framework = Framework::default();
+            framework.read(&format!("interface Vm {{ function expectRevert({parameters}) external; }}"));
+            assert_eq!(framework.has_cheatcode("expectRevert"), has_it);
+        }
     }
 }

@@ -23,6 +23,7 @@ pub(super) fn precedes_call(expression: &Expression) -> bool {
         Expression::Unary(..) | Expression::Binary(..) | Expression::Conditional(_) | Expression::Tuple(_) => {
             expression.parts().into_iter().all(precedes_call)
         }
+        Expression::Call(callee, arguments) if callee.is_conversion() => arguments.iter().all(precedes_call),
         _ => false,
     }
 }
@@ -37,6 +38,7 @@ mod tests {
         for (text, precedes) in [
             ("!old(banned[user])", true),
             ("old(deadline) > block.timestamp + 1", true),
+            ("old(owners[name]) == address(0)", true),
             ("total == old(total) + 1", false),
             ("$result > 0", false),
         ] {
