@@ -21,6 +21,9 @@ const SHARE_OF_TRANSACTIONS: u64 = 100_000;
 #[derive(Debug, Default)]
 pub struct Edit {
     first_transaction: OnceLock<()>,
+    first_reach: OnceLock<()>,
+    /// The transactions of all its sessions, tests and replays included. Only the log reads them.
+    executions: AtomicU64,
     work: AtomicU64,
     transactions: AtomicU64,
     /// The most targets that one session has reached.
@@ -50,14 +53,31 @@ impl Edit {
     /// Records that the check at a range has failed.
     pub(super) fn close_check(&self, build: &Build, range: SourceRange) {
         for (check, is_open) in self.checks.lock().iter_mut() {
-            *is_open &= !check.contains(build, range);
+            if *is_open && check.contains(build, range) {
+                *is_open = false;
+                self.log("new check broken");
+            }
         }
     }
 
-    /// Logs the CPU time of the process at the first transaction on the edited code.
+    pub(super) fn count_execution(&self) {
+        self.executions.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// Logs the first transaction on the edited code.
     pub(crate) fn log_first_transaction(&self) {
-        self.first_transaction
-            .get_or_init(|| tracing::info!(cpu = ?cpu_time::ProcessTime::now().as_duration(), "first transaction"));
+        self.first_transaction.get_or_init(|| self.log("first transaction"));
+    }
+
+    /// Logs the first transaction that runs a changed block.
+    pub(super) fn log_first_reach(&self) {
+        self.first_reach.get_or_init(|| self.log("changed code reached"));
+    }
+
+    /// Logs an event with the CPU time of the process and the transactions so far.
+    fn log(&self, event: &str) {
+        let transactions = self.executions.load(Ordering::Relaxed);
+        tracing::info!(cpu = ?cpu_time::ProcessTime::now().as_duration(), transactions, "{event}");
     }
 
     pub fn charge(&self, work: u64, transactions: u64) {

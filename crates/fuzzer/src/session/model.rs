@@ -346,12 +346,20 @@ impl Session {
         let is_new = self.coverage.add(observation);
         if is_new {
             self.targets.reach(observation, || (self.executions(), self.shared.started.elapsed()));
+            if let Some(edit) = &self.edit
+                && self.targets.reached() > 0
+            {
+                edit.log_first_reach();
+            }
         }
         is_new
     }
 
     /// Counts a transaction, and returns the number of transactions so far.
     pub(crate) fn count(&self) -> u64 {
+        if let Some(edit) = &self.edit {
+            edit.count_execution();
+        }
         self.shared.count()
     }
 
