@@ -4,7 +4,7 @@
 
 use crate::{
     client::Client,
-    process::{Memory, processor_time},
+    process::{Memory, own_time, processor_time},
 };
 use std::time::{Duration, Instant};
 
@@ -20,6 +20,8 @@ struct Sample {
     at: Duration,
     memory: Memory,
     cpu: Duration,
+    /// The part of `cpu` that is not the compilers'.
+    own_cpu: Duration,
 }
 
 impl Samples {
@@ -38,12 +40,12 @@ impl Samples {
             assert!(now > 0.0, "the server has ended, or this is not Linux");
             let state = client.statuses.last().and_then(|status| status["state"].as_str()).unwrap_or_default();
             println!("{}\t{saves}\t{now:.0}\t{compilers:.0}\t{:.2}\t{state}", at.as_secs(), cpu.as_secs_f64());
-            self.taken.push(Sample { at, memory, cpu });
+            self.taken.push(Sample { at, memory, cpu, own_cpu: own_time(client.process_id()) });
             std::thread::sleep(left.min(STEP));
         }
     }
 
-    /// Prints the median memory in each quarter of the time until `last_save`, and the CPU use from `rested` on.
+    /// Prints the median memory in each quarter of the time until `last_save`, the totals, and the CPU use from `rested` on.
     pub(crate) fn print_summary(&self, last_save: Duration, rested: Duration) {
         let between = |from, to| Vec::from_iter(self.taken.iter().filter(|it| (from..to).contains(&it.at)));
         let row = |name: &str, of: fn(&Memory) -> f64| {
@@ -61,6 +63,11 @@ impl Samples {
         println!("\n| Median MiB by quarter | 1 | 2 | 3 | 4 | From 3 to 4 |\n|---|---|---|---|---|---|");
         row("Server", |memory| memory.now);
         row("Compilers", |memory| memory.compilers);
+        if let Some(Sample { at, memory, cpu, own_cpu }) = self.taken.last() {
+            let compilers = cpu.saturating_sub(*own_cpu);
+            println!("\nCPU time after {at:.0?}: {own_cpu:.0?} of the server, {compilers:.0?} of its compilers");
+            println!("The server's peak: {:.0} MiB", memory.most);
+        }
         if let [first, .., last] = between(rested, Duration::MAX)[..] {
             let share = 100.0 * last.cpu.saturating_sub(first.cpu).div_duration_f64(last.at - first.at);
             println!("\nCPU use {} s after the last save: {share:.1} % of a core", (rested - last_save).as_secs());

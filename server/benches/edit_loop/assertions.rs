@@ -1,5 +1,6 @@
 //! `--assertions LIST`: the CPU time from the build to the squiggle, for each assertion of a list in `benches/plants/projects`.
-//! Then some of their lines revert instead, which breaks tests, and at last the server is restarted.
+//! Then some of their lines revert instead, which breaks tests. Then they get an assertion that holds, which shows the function's
+//! facts, and at last the server is restarted.
 
 use crate::{Arguments, copy::ProjectCopy, editor::Editor, log::AfterBuild};
 use serde::Deserialize;
@@ -61,6 +62,8 @@ pub(crate) fn run(arguments: &Arguments, copy: &ProjectCopy, work: &Path, list: 
         editor.break_line(assertion, LIMITS[1]);
     }
     let profile = arguments.perf.then(|| editor.profile_search(&plants[0], &work.join("perf.data")));
+    let facts = broken_lines.iter().map(|assertion| editor.wait_for_facts(assertion, LIMITS[1]));
+    print(format!("facts: {}", sorted(facts)));
     let (memory, log) = editor.close();
     print(format!("server's peak memory: {:.0} MiB", memory.most));
     fs::write(work.join("server.log"), &log).unwrap();
@@ -69,7 +72,12 @@ pub(crate) fn run(arguments: &Arguments, copy: &ProjectCopy, work: &Path, list: 
     let saves = Vec::from_iter(AfterBuild::of_saves(&log).step_by(2));
     let (with_assertion, later) = saves.split_at(times.len());
     let (with_revert, profiled) = later.split_at(broken_lines.len());
-    print(format!("first transaction: {}", sorted(with_assertion.iter().map(AfterBuild::first_transaction))));
+    for event in ["first transaction", "changed code reached", "new check broken"] {
+        print(format!("{event}: {}", sorted(with_assertion.iter().map(|save| save.time_until(event)))));
+        let mut counts = Vec::from_iter(with_assertion.iter().filter_map(|save| save.transactions_until(event)));
+        counts.sort_unstable();
+        print(format!("    in transactions: {counts:?}"));
+    }
     print(format!("failing test: {}", sorted(with_revert.iter().map(AfterBuild::failing_test))));
     if let Some(profile) = profile {
         print(format!("perf: {}", profile.shares(LIMITS[1].min(profile.length())).unwrap()));

@@ -124,6 +124,30 @@ impl<'a> Editor<'a> {
         self.wait_for_compilers();
     }
 
+    /// Saves an assertion that holds, then the original text. Returns the CPU time from the build until its function has an inlay
+    /// hint with its facts. `None` if that exceeds `limit`.
+    pub(crate) fn wait_for_facts(&mut self, assertion: &Assertion, limit: Duration) -> Option<Duration> {
+        let path = self.copy.root.join(&assertion.file);
+        let original = self.client.open(&path);
+        let earlier_lines = Vec::from_iter(original.lines().take(assertion.line));
+        let head = earlier_lines.iter().rposition(|line| line.trim_start().starts_with("function "))?;
+        let position = json!({ "line": head, "character": 0 });
+        let params = json!({ "textDocument": { "uri": uri(&path) }, "range": { "start": position, "end": position } });
+        let built = self.save_and_build(&path, &assertion.insert_holding_into(&original));
+        let shown = loop {
+            let hints = self.client.request("textDocument/inlayHint", params.clone());
+            let is_shown = hints.as_array().is_some_and(|hints| !hints.is_empty());
+            let spent = self.time_since(&built);
+            if is_shown || spent > limit || built.at.elapsed().is_ok_and(|waited| waited > FAILURE_LIMIT) {
+                break is_shown.then_some(spent);
+            }
+            std::thread::sleep(POLL);
+        };
+        self.save_and_build(&path, &original);
+        self.wait_for_compilers();
+        shown
+    }
+
     /// Saves an assertion that holds, and samples the server from its build on. Then saves the original text.
     pub(crate) fn profile_search(&mut self, assertion: &Assertion, file: &Path) -> Profile {
         let path = self.copy.root.join(&assertion.file);

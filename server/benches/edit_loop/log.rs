@@ -28,9 +28,15 @@ impl<'a> AfterBuild<'a> {
         log.split(": saved ").skip(1).map(|save| Self(save.split_once(": compiled project").unwrap_or_default().1))
     }
 
-    /// The CPU time until the first transaction on the edited code.
-    pub(crate) fn first_transaction(&self) -> Option<Duration> {
-        cpu_time(self.0.split_once("first transaction")?.1)?.checked_sub(cpu_time(self.0)?)
+    /// The CPU time until the log first names an event, such as `first transaction`.
+    pub(crate) fn time_until(&self, event: &str) -> Option<Duration> {
+        cpu_time(self.0.split_once(event)?.1)?.checked_sub(cpu_time(self.0)?)
+    }
+
+    /// The transactions on the edited code until then.
+    pub(crate) fn transactions_until(&self, event: &str) -> Option<u64> {
+        let fields = self.0.split_once(event)?.1;
+        fields.split_once(" transactions=")?.1.split_whitespace().next()?.parse().ok()
     }
 
     /// Each line that divides the CPU time since the build, with that time.

@@ -18,8 +18,9 @@ use std::{
     process::{Command, Output, Stdio},
 };
 
-pub(crate) const HEADER: &str =
-    "| contract | test runs | handler calls | per CPU second: ours | forge's | ratio |\n|---|---:|---:|---:|---:|---:|";
+pub(crate) const HEADER: &str = "\
+| contract | test runs | handler calls | per CPU second: ours | forge's | ratio | start-up, CPU seconds: ours | forge's |
+|---|---:|---:|---:|---:|---:|---:|---:|";
 /// The length of forge's sequences. Its default of 500 would leave few of them.
 const DEPTH: u64 = 100;
 
@@ -72,7 +73,8 @@ impl Comparison<'_> {
             "{ours} and {theirs} CPU seconds beyond start-up; raise --seconds and --forge-runs"
         );
         let [our_rate, their_rate] = [ours, theirs].map(|seconds| (runs + calls) / seconds);
-        format!("| {} | {runs} | {calls} | {our_rate:.0} | {their_rate:.0} | {:.2} |", self.contract, theirs / ours)
+        let rates = format!("{our_rate:.0} | {their_rate:.0} | {:.2}", theirs / ours);
+        format!("| {} | {runs} | {calls} | {rates} | {our_start:.2} | {their_start:.2} |", self.contract)
     }
 
     /// forge's CPU seconds outside its tests.
