@@ -4,6 +4,7 @@
 use super::{
     build::{Jump, SourceId},
     compiled::Results,
+    deep_json,
     graph::Graph,
     solc::SolcError,
     standard_json::{self, Request, read_source_map},
@@ -61,7 +62,8 @@ pub(super) fn compile(
     if errors(&output).next().is_some() {
         return Ok((output, BTreeMap::new()));
     }
-    let trees = Vec::from_iter(related.iter().map(|name| SyntaxTree::of_json(&output["sources"][name]["ast"])));
+    let trees =
+        Vec::from_iter(related.iter().map(|name| SyntaxTree::of_json(&deep_json::tree(&output["sources"][name]))));
     let files = Vec::from_iter(related.iter().zip(&trees).map(|(name, tree)| {
         let file = &graph.files[*name];
         SourceFile { name, text: &file.text, tree: Tree::new(tree), annotations: &file.annotations }
@@ -117,7 +119,7 @@ fn instrumented<'a>(
         }
         let mut advances = failures.is_empty();
         for name in probed.into_iter().filter(|_| failures.is_empty()) {
-            instrumenter.learn(&rewritten[name], &output["sources"][name]["ast"]);
+            instrumenter.learn(&rewritten[name], &deep_json::tree(&output["sources"][name]));
         }
         let mut later = Vec::new();
         for (error, id) in

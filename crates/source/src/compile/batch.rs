@@ -487,6 +487,7 @@ impl<'a> Batch<'a> {
             return Ok(errors);
         }
         if request.all_trees {
+            deep_json::parse_trees(&mut output);
             storage_layout::add(&mut output);
         }
         let embeddings = inputs.iter().map(|(id, inputs)| (*id, link::embeddings(&output, graph, *id, inputs)));

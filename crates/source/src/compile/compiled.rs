@@ -1,7 +1,7 @@
 //! A [`CompiledFile`] is solc's cached output for one source. It refers to other sources by name, since source ids
 //! change between compilations.
 
-use super::build::Diagnostic;
+use super::{build::Diagnostic, deep_json};
 use crate::spec::{AnnotationId, Operand};
 use alloy_primitives::B256;
 use bellwether_syntax::file_semantics::FileSemantics;
@@ -68,7 +68,7 @@ impl Default for CompiledFile {
 impl CompiledFile {
     /// Takes a source's part out of the compiler's output.
     pub(super) fn read(output: &mut Value, name: &str, ids: BTreeMap<u32, String>, warnings: Vec<Diagnostic>) -> Self {
-        let semantics = Arc::new(FileSemantics::read(&output["sources"][name]["ast"]));
+        let semantics = Arc::new(FileSemantics::read(&deep_json::tree(&output["sources"][name])));
         let contracts = output.get_mut("contracts").and_then(|contracts| contracts.get_mut(name)).map(Value::take);
         let contracts = match contracts {
             Some(Value::Object(contracts)) => contracts.into_iter().collect(),
