@@ -37,7 +37,7 @@ pub struct Program {
     pub contract: ContractId,
     /// Creation code or deployed code.
     pub stage: Stage,
-    disassembly: Arc<Disassembly>,
+    pub(crate) disassembly: Arc<Disassembly>,
     pub(super) links: Vec<Link>,
     map: SourceMap,
     constants: OnceLock<BTreeSet<U256>>,

@@ -3,9 +3,10 @@
 //! decisive comparison.
 
 use super::{block_history::BlockHistory, observation::Operator};
-use crate::code::{Program, StackEffect, Test, WordOrigin};
+use crate::code::{Disassembly, Test, WordOrigin};
 use alloy_primitives::U256;
 use revm::bytecode::opcode;
+use std::sync::Arc;
 
 /// The most blocks and tests examined per branch. Heuristic.
 const MAX_LOOKUPS: u32 = 192;
@@ -74,27 +75,30 @@ pub(super) struct PlainTest {
 /// The tests of a program, and the effect of each block on the stack.
 #[derive(Debug)]
 pub(super) struct ConditionTable {
-    tests: Vec<Test>,
+    pub(super) code: Arc<Disassembly>,
     /// The site of each test, or an out-of-range index if it has none.
     sites: Vec<usize>,
-    stack_effects: Vec<StackEffect>,
 }
 
 impl ConditionTable {
     /// `site` maps a pc to its site, if any.
-    pub(super) fn new(program: &Program, site: impl Fn(u32) -> Option<u32>) -> Self {
-        let tests = program.conditions.tests.clone();
-        let sites = tests.iter().map(|test| match test {
+    pub(super) fn new(code: &Arc<Disassembly>, site: impl Fn(u32) -> Option<u32>) -> Self {
+        let sites = code.conditions.tests.iter().map(|test| match test {
             Test::Compare { pc, .. } | Test::Sum { pc, .. } => site(*pc).map_or(usize::MAX, |site| site as usize),
             Test::Addend(_) | Test::Not(_) | Test::Both { .. } | Test::Either(_) => usize::MAX,
         });
-        Self { sites: sites.collect(), tests, stack_effects: program.conditions.stack_effects.clone() }
+        Self { code: code.clone(), sites: sites.collect() }
+    }
+
+    #[inline]
+    fn test(&self, index: u32) -> &Test {
+        &self.code.conditions.tests[index as usize]
     }
 
     /// The test that produces a word, if it is plain.
     pub(super) fn plain(&self, origin: WordOrigin) -> Option<PlainTest> {
         let test = |origin| {
-            if let WordOrigin::Test(index) = origin { Some((index, &self.tests[index as usize])) } else { None }
+            if let WordOrigin::Test(index) = origin { Some((index, self.test(index))) } else { None }
         };
         let ((index, test), negated) = match test(origin)? {
             (_, Test::Not(of)) => (test(*of)?, true),
@@ -155,7 +159,7 @@ impl<'a> ConditionTracer<'a> {
     fn trace(&mut self, origin: WordOrigin, word: U256) -> DecidingComparison {
         let truth = !word.is_zero();
         if let WordOrigin::Test(index) = origin
-            && let Test::Addend(addend) = self.table.tests[index as usize]
+            && let Test::Addend(addend) = *self.table.test(index)
         {
             return DecidingComparison::of_sum(word, addend);
         }
@@ -178,7 +182,7 @@ impl<'a> ConditionTracer<'a> {
                 WordOrigin::Entry(depth) => (word, point) = self.step_back(depth, point)?,
             }
         };
-        match self.table.tests[index as usize] {
+        match *self.table.test(index) {
             Test::Compare { opcode, of, flip, strict, .. } => {
                 let truth = if strict { None } else { truth.map(|truth| truth != flip) };
                 let is_number = matches!(opcode, opcode::SUB | opcode::XOR);
@@ -258,7 +262,7 @@ impl<'a> ConditionTracer<'a> {
         let position = point.position.or(self.history.last())?;
         let left = self.history.get(position)?.clock;
         let before = position.checked_sub(1)?;
-        let word = self.table.stack_effects[self.history.get(before)?.block as usize].at(depth);
+        let word = self.table.code.conditions.stack_effects[self.history.get(before)?.block as usize].at(depth);
         Some((word, TracePoint { position: Some(before), left }))
     }
 }

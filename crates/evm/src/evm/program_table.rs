@@ -38,22 +38,35 @@ pub(super) struct BranchSite {
 }
 
 impl Table {
-    /// The table of a program, which all executors and all builds with that program share.
-    pub(super) fn of(program: &Arc<Program>) -> Arc<Self> {
-        static TABLES: Mutex<Vec<(Weak<Program>, Arc<Table>)>> = Mutex::new(Vec::new());
-        if let Some((_, table)) = TABLES.lock().iter().find(|(known, _)| known.as_ptr() == Arc::as_ptr(program)) {
-            return table.clone();
+    /// The table of a program. Programs with the same code share one, as most do in the base and in consecutive builds.
+    pub(super) fn of(program: &Program) -> Arc<Self> {
+        let kept: Arc<Arc<Self>> = program.analysis(|| Self::find_or_make(program));
+        Arc::clone(&*kept)
+    }
+
+    fn find_or_make(program: &Program) -> Arc<Self> {
+        static ALIVE: Mutex<Vec<Weak<Table>>> = Mutex::new(Vec::new());
+        let known = ALIVE.lock().iter().filter_map(Weak::upgrade).find(|table| table.fits(program));
+        if let Some(table) = known {
+            return table;
         }
         let table = Arc::new(Self::new(program));
-        let mut tables = TABLES.lock();
-        tables.retain(|(known, _)| known.strong_count() > 0);
-        tables.push((Arc::downgrade(program), table.clone()));
+        let mut alive = ALIVE.lock();
+        alive.retain(|known| known.strong_count() > 0);
+        alive.push(Arc::downgrade(&table));
         table
+    }
+
+    /// Whether a program has the table's code, and its source map places the same branches in the source.
+    fn fits(&self, program: &Program) -> bool {
+        let mut branches = program.conditions.branches.keys().zip(&self.branches);
+        Arc::ptr_eq(&self.conditions.code, &program.disassembly)
+            && branches.all(|(pc, site)| site.in_source == program.is_in_source(*pc))
     }
 
     fn new(program: &Program) -> Self {
         let site = OffsetIndex::new(program.sites.iter().copied());
-        let conditions = ConditionTable::new(program, |pc| site.get(pc as usize));
+        let conditions = ConditionTable::new(&program.disassembly, |pc| site.get(pc as usize));
         let branches = program.conditions.branches.iter().map(|(&pc, &tested)| BranchSite {
             tested,
             plain: conditions.plain(tested),
@@ -70,5 +83,27 @@ impl Table {
             panic: OffsetIndex::new(panics.map(|block| block.last)),
             sites: program.sites.len() as u32,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::code::Stage;
+    use bellwether_source::compile::{Bytecode, ContractId, Jump, SourceElement, SourceId, Span};
+
+    /// A branch, whose instructions each have a range of their own in `source`.
+    fn program(source: Option<SourceId>) -> Program {
+        let code = vec![opcode::CALLVALUE, opcode::PUSH1, 4, opcode::JUMPI, opcode::JUMPDEST];
+        let map = (0..4).map(|end| SourceElement { source, span: Span::new(0, end), jump: Jump::Regular }).collect();
+        Program::new(ContractId(0), Stage::Runtime, &Bytecode { code: code.into(), links: Vec::new(), map })
+    }
+
+    #[test]
+    fn programs_share_a_table_unless_their_maps_disagree() {
+        let programs = [Some(SourceId(0)), Some(SourceId(1)), None].map(program);
+        let [one, same, other] = programs.each_ref().map(Table::of);
+        assert!(Arc::ptr_eq(&one, &same));
+        assert!(one.branches[0].in_source && !other.branches[0].in_source);
     }
 }
