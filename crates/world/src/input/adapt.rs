@@ -57,10 +57,15 @@ impl Adaptation {
             SetupStep::Deploy(deployment) => self.deployment(deployment).map(SetupStep::Deploy),
             SetupStep::Call(transaction) => self.transaction(transaction).map(SetupStep::Call),
         };
-        let setup = Setup::new(sequence.setup.steps().iter().filter_map(step).collect());
-        let setup = setup.expect("the main instance is deployed once, as before");
-        let transactions =
-            sequence.transactions.iter().filter_map(|transaction| self.transaction(transaction)).collect();
+        let steps = Vec::from_iter(sequence.setup.steps().iter().filter_map(step));
+        // Thousands of sequences share one setup, which few edits change.
+        let setup = if steps == sequence.setup.steps() {
+            sequence.setup.clone()
+        } else {
+            Setup::new(steps).expect("the main instance is deployed once, as before")
+        };
+        let mut transactions = Vec::with_capacity(sequence.transactions.len());
+        transactions.extend(sequence.transactions.iter().filter_map(|transaction| self.transaction(transaction)));
         Sequence { setup, transactions }
     }
 
