@@ -50,6 +50,13 @@ impl UnitTests {
         Self { unrun, slow: VecDeque::new() }
     }
 
+    /// The blocks after which an attempt is given up. A long test that holds up no other has no reason to start again, except in
+    /// an editor, where it gives way to the search of the edit.
+    fn limit(&self, attempt: &Attempt, cx: &Context) -> u64 {
+        let is_alone = self.unrun.is_empty() && self.slow.is_empty() && !cx.has_untried_tests;
+        if is_alone && attempt.blocks > FIRST_ATTEMPT && !cx.session.keeps_states { u64::MAX } else { attempt.blocks }
+    }
+
     fn postpone(&mut self, attempt: Attempt) {
         if attempt.blocks == QUICK_BLOCKS {
             self.slow.push_back(attempt.property);
@@ -97,7 +104,8 @@ impl Stage for UnitTests {
         while !budget.is_spent()
             && let Some(attempt) = self.unrun.pop_if(|attempt| attempt.priority == priority)
         {
-            if within(attempt.blocks, || cx.call_property(executor, &root, attempt.property, budget)).is_err() {
+            let limit = self.limit(&attempt, cx);
+            if within(limit, || cx.call_property(executor, &root, attempt.property, budget)).is_err() {
                 self.postpone(attempt);
                 cx.recover(executor);
                 check();
