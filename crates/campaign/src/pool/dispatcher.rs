@@ -7,6 +7,7 @@ use super::{
     lanes::{Grant, Lane, PerLane, Phase, Scheduler},
     membership::{MemberId, Membership},
     memory::{MemoryUse, divide},
+    pace::{PRICE_IN_DEBT, Pace},
     task::{LEAST_WORK, Spent, Task, Work},
     waiting::Waiting,
 };
@@ -73,6 +74,8 @@ pub(super) struct Ticket {
     pub(super) most: u64,
     is_of_fuzzer: bool,
     is_for_new_check: bool,
+    /// How many times its CPU time counts for the share of an edit.
+    pub(super) price: u32,
     /// Whether the worker is to bring back a second fuzzer of the session, for a thread that would have none.
     pub(super) wants_twin: bool,
 }
@@ -344,6 +347,7 @@ impl State {
         let (turn, member) =
             turns.min_by_key(|(turn, member)| (turn.urgency, member.spent[lane as usize].max(floor)))?;
         let (task, most) = member.waiting.take(lane, turn)?;
+        let is_in_debt = member.waiting.pace.as_ref().is_some_and(Pace::is_in_debt);
         let (membership, spent) = (member.membership.clone(), &mut member.spent[lane as usize]);
         *spent = floor.max(*spent);
         self.floor[lane as usize] = *spent;
@@ -352,7 +356,8 @@ impl State {
         let wants_twin = is_free && task.may_have_twin() && self.lacks_fuzzer(lane);
         let is_for_new_check = lane == Lane::Edit && task.session().has_open_check();
         self.slices_for_new_checks += usize::from(is_for_new_check);
-        let ticket = Ticket { grant, most, is_of_fuzzer, is_for_new_check, wants_twin };
+        let price = if is_in_debt && !is_for_new_check { PRICE_IN_DEBT } else { 1 };
+        let ticket = Ticket { grant, most, is_of_fuzzer, is_for_new_check, price, wants_twin };
         self.fuzzers[lane as usize] += ticket.fuzzers();
         Some(Slice { membership, task, ticket })
     }

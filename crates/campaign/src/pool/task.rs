@@ -142,7 +142,9 @@ impl Task {
 
     /// How a slice in this lane depends on the pace.
     pub(super) fn need_in(&self, lane: Lane) -> Need {
-        if matches!(lane, Lane::First | Lane::Edit) || !self.fuzzes() || self.priority < Priority::FuzzRuns {
+        // With many test contracts, their last runs take longer than the search of the edit.
+        let is_awaited = matches!(lane, Lane::First | Lane::Edit) && !self.has_last_runs_of_edit();
+        if is_awaited || !self.fuzzes() || self.priority < Priority::FuzzRuns {
             Need::Urgent
         } else if !self.searches() || self.lacks_minimum_search() || self.session().has_unconfirmed_states() {
             Need::Due

@@ -176,7 +176,7 @@ fn run_slice(dispatcher: &Arc<Dispatcher>, executors: &mut Executors, slice: Sli
         && ticket.grant.lane == Lane::Edit
         && membership.times_edits.load(Ordering::Relaxed)
     {
-        task.charge_time(spent.took);
+        task.charge_time(spent.took * ticket.price);
     }
     let back = task.into_iter().chain(twin).chain(task::shrink(&session)).collect();
     dispatcher.give_back(&membership, back, Some((ticket, spent)));
