@@ -1,9 +1,8 @@
 //! The facts of functions in the editor. A [`FactStore`] keeps those of the current build, and a [`FactFinder`] fills it for new and
-//! edited functions, on a thread of the lowest priority.
+//! edited functions, on a thread of its own.
 
 use super::{event::ServerEvent, project::results::Results, throttle::are_same};
 use crate::seed::random_seed;
-use bellwether_campaign::yield_to_others;
 use bellwether_diff::DiffReport;
 use bellwether_fork::panics::{Activity, contain};
 use bellwether_fuzzer::{ContractSurvey, FunctionSurvey};
@@ -124,6 +123,18 @@ impl FactStore {
         self.0.lock().get(&subject.key()).is_none_or(|entry| entry.basis != subject.basis())
     }
 
+    /// Like `is_due`, for facts that nobody has asked for. Branches are covered one after another while an edit is searched, so
+    /// those wait until the search has settled. So does a function that no call gets through.
+    fn is_due_unasked(&self, subject: Subject<'_>) -> bool {
+        if subject.results.settled().has_contract(subject.home) {
+            return self.is_due(subject);
+        }
+        let basis = subject.basis();
+        let has_only_fewer_branches =
+            |entry: &Entry| entry.basis == Basis { covered_branches: entry.basis.covered_branches, ..basis.clone() };
+        basis.has_passed && !self.0.lock().get(&subject.key()).is_some_and(has_only_fewer_branches)
+    }
+
     fn find(&self, subject: Subject<'_>) {
         let Subject { results, home, function, .. } = subject;
         let seed =
@@ -162,16 +173,13 @@ impl FactFinder {
             return;
         }
         let due = all.iter().find_map(|results| {
-            // A function that no call gets through waits for the end of its search.
-            let is_ready =
-                |it: &Subject<'_>| it.home.has_passed(it.function) || results.settled().has_contract(it.home);
             let mut edited = open.iter().flat_map(|path| Subject::edited(results, path));
-            Some((results.clone(), edited.find(|it| is_ready(it) && self.store.is_due(*it))?.key()))
+            Some((results.clone(), edited.find(|it| self.store.is_due_unasked(*it))?.key()))
         });
         let Some((results, (path, span))) = due else { return self.seen = (all, open) };
         let (store, events) = (self.store.clone(), events.clone());
+        // At the lowest priority, the thread would get almost no time beside the search of the edit.
         let work = move || {
-            yield_to_others();
             let has_panicked = contain(|| find_edited(&store, &results, &path, span)).is_err();
             // The receiver is gone once the server has shut down. After a panic, the finder stays busy for good.
             if !has_panicked {
