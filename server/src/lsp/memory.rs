@@ -7,6 +7,12 @@ use std::time::{Duration, Instant};
 /// The least time between two measurements. Heuristic.
 const INTERVAL: Duration = Duration::from_secs(2);
 
+/// Makes the allocator return free pages to the system at once. By default it keeps them for four seconds, so that the pages of a
+/// save's compilation and of the last build add up.
+pub(super) fn return_free_pages_at_once() {
+    mimalloc::option_set(mimalloc::sys::mi_option_purge_delay, 0);
+}
+
 #[derive(Debug, Default)]
 pub(super) struct MemoryWatch {
     measured_at: Option<Instant>,

@@ -94,6 +94,7 @@ pub(crate) struct Arguments {
 
 /// Runs the server until the client exits. As LSP specifies, the exit code is 0 only after a `shutdown` request.
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    memory::return_free_pages_at_once();
     let (outbox, deliveries) = Outbox::new();
     let log = log::start(&arguments.log, outbox.clone())?;
     let (events, received) = channel();
