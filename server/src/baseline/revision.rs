@@ -131,9 +131,16 @@ impl Baseline {
         Ok(())
     }
 
+    /// The sources of a build, and from disk those that still wait for a compiler.
     pub(crate) fn of_build(name: &str, build: &Build) -> Self {
         let files = build.sources.iter().filter(|source| is_written(source));
-        let texts = Texts::from_iter(files.map(|source| (source.path.clone(), source.text.clone())));
+        let mut texts = Texts::from_iter(files.map(|source| (source.path.clone(), source.text.clone())));
+        for waiting in build.later.iter().chain(build.pending.values().flatten()) {
+            let path = build.root.join(waiting);
+            if let Ok(text) = read_text(&path) {
+                texts.insert(path, text.into());
+            }
+        }
         Self { name: name.to_owned(), texts: texts.into(), ..Self::default() }
     }
 
@@ -266,4 +273,22 @@ pub(crate) fn first_error(project: &Project, build: &Build) -> String {
     errors
         .next()
         .map_or("solc gave no answer".to_owned(), |(file, message)| format!("{}: {message}", project.relative(file)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_that_is_compiled_later_is_in_the_baseline_of_a_build() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("Later.sol");
+        std::fs::write(&path, "contract Later {}").unwrap();
+        let mut build = Build::default();
+        build.root = folder.path().to_owned();
+        build.later.extend(["Later.sol".to_owned(), "Deleted.sol".to_owned()]);
+        let baseline = Baseline::of_build("as opened", &build);
+        assert_eq!(baseline.texts.get(&path).map(|text| &**text), Some("contract Later {}"));
+        assert_eq!(baseline.texts.keys().count(), 1);
+    }
 }
