@@ -76,7 +76,10 @@ pub fn finish(
         }
     };
     let (changed, name, behaviour) = match rejected {
-        Some(call) => revert::pinned(&test, &written, &call, (path, project), others)?,
+        Some(call) => {
+            let expecting = revert::pinned(&test, &written, &call, (path, project), others)?;
+            (expecting.text, expecting.name, Behaviour::Reverts(expecting.error))
+        }
         None => match values::pinned(&written, |probe| run(probe, name)) {
             Some((changed, values)) => (changed, name.to_owned(), Behaviour::Leaves(values)),
             None => return Ok(Finished::AsItIs),

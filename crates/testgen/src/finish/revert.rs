@@ -1,9 +1,6 @@
 //! Ends a test at the call that the fixed code rejects, and expects its error.
 
-use super::{
-    Behaviour,
-    test_text::{TestText, TextEdit, start},
-};
+use super::test_text::{TestText, TextEdit, start};
 use crate::{
     check,
     draft::{Draft, Functions, Target},
@@ -21,14 +18,22 @@ use bellwether_world::{harness::Harness, input::Sequence};
 use heck::ToSnakeCase;
 use std::path::Path;
 
-/// The text in which a test expects the error of a call, with the test's new name. `others` are the file's other generated tests.
+/// The text of a file in which a test expects an error.
+pub(super) struct Expecting {
+    pub(super) text: String,
+    /// The test's name in that text.
+    pub(super) name: String,
+    pub(super) error: String,
+}
+
+/// Makes a test expect the error of a call. `others` are the file's other generated tests.
 pub(super) fn pinned(
     test: &CompiledTest<'_>,
     written: &TestText<'_>,
     call: &FailedCall,
     file: (&Path, &Project),
     others: &[String],
-) -> Result<(String, String, Behaviour), String> {
+) -> Result<Expecting, String> {
     let (expectation, error, draft) = expectation(test, &call.node.output, file).ok_or("its setup fails")?;
     if let Some(other) = test.test_of_broken_function(&call.node, others) {
         return Err(format!("{other} now fails with {error} too, and no test gets through that function"));
@@ -42,7 +47,7 @@ pub(super) fn pinned(
         edits.extend(comparison_with_model(written).map(|range| (range, String::new())));
     }
     let text = placement::with_imports_and_cheatcodes(&written.edited(edits), &draft)?;
-    Ok((text, name.unwrap_or_else(|| old_name.to_owned()), Behaviour::Reverts(error)))
+    Ok(Expecting { text, name: name.unwrap_or_else(|| old_name.to_owned()), error })
 }
 
 /// The statement that expects some revert data, its argument, and a draft with the imports for that.

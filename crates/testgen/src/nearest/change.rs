@@ -1,6 +1,6 @@
 //! A [`Change`] gives one part of a call another value.
 
-use super::edit::Line;
+use super::line::Line;
 use alloy_primitives::{Address, U256};
 use bellwether_oracle::experiment::map_accounts;
 use bellwether_world::{

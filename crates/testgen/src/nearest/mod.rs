@@ -3,6 +3,7 @@
 
 mod change;
 mod edit;
+mod line;
 mod model;
 mod mutation;
 mod naming;
@@ -11,7 +12,8 @@ mod replayer;
 mod search;
 mod transplant;
 
-pub(super) use edit::{Edit, Line};
+pub(super) use edit::Edit;
+pub(super) use line::Line;
 pub(super) use naming::in_pattern;
 pub(super) use recorded::{Known, Quote};
 
@@ -104,7 +106,7 @@ pub(super) fn with_same_calls(world: &Arc<Harness>, script: &Script) -> Option<E
     let mut calls = calls.collect::<Option<Vec<_>>>()?;
     calls.retain(|call| world.cheat_step(call.call) != Some(CheatStep::Mark));
     let suite = Suite::record(&suite, world.clone(), None)?;
-    Edit::new(&suite, &edit::quoting(&suite, &calls))
+    Edit::new(&suite, &line::quoting(&suite, &calls))
         .filter(|edit| edit.lines.iter().any(|line| matches!(line, Line::Kept(_))))
 }
 

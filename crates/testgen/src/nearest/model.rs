@@ -1,7 +1,7 @@
 //! The [`Model`] of an edit is the test that it is most like. Their [`Difference`] names the edit.
 
 use super::{
-    edit::{Edit, Line},
+    line::Line,
     recorded::{Suite, Test},
     replayer::Replayer,
 };
@@ -63,14 +63,12 @@ impl Model {
             cause: None,
         })
     }
-}
 
-impl Edit {
     /// Finds what makes these lines fail where the model does not.
-    pub(super) fn compare_with_model(&mut self, suite: &Suite, lines: &[Line], replayer: &mut Replayer<'_>) {
+    pub(super) fn compare(&mut self, suite: &Suite, lines: &[Line], replayer: &mut Replayer<'_>) {
         let world = &suite.world;
-        let Some((model, (last, earlier))) = self.model.as_mut().zip(lines.split_last()) else { return };
-        let test = &suite.tests[model.index];
+        let Some((last, earlier)) = lines.split_last() else { return };
+        let test = &suite.tests[self.index];
         let theirs = Vec::from_iter(test.quotes.iter().cloned().map(Line::Kept));
         let end = theirs.iter().rposition(|line| line.function(world) == last.function(world));
         let theirs_earlier = &theirs[..end.unwrap_or(theirs.len())];
@@ -82,7 +80,7 @@ impl Edit {
         let shared = shared(test, lines);
         let is_subset = shared == lines.len();
         let has_much_in_common = shared > 0 && lines.len() - shared <= shared + 1;
-        model.difference = if !model.calls_last || !has_much_in_common {
+        self.difference = if !self.calls_last || !has_much_in_common {
             None
         } else if added.is_empty() && replayer.is_evident && replayer.up_to_violation(theirs.clone()).is_some() {
             Some(Difference::OnlyCheck)
@@ -94,7 +92,7 @@ impl Edit {
             None
         };
         let cause = replayer.cause(lines).and_then(|line| only_in(world, std::slice::from_ref(line), &[]).pop());
-        model.cause = cause.filter(|cause| added.contains(cause));
+        self.cause = cause.filter(|cause| added.contains(cause));
     }
 }
 

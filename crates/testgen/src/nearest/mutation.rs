@@ -1,6 +1,6 @@
 //! Changes a test at random, as a maintainer tries variations of it: a statement less or more, another argument, or a wait.
 
-use super::{edit::Line, search::Search};
+use super::{line::Line, search::Search};
 use alloy_primitives::U256;
 use bellwether_world::input::{Field, Transaction};
 use rand::{RngExt, seq::IndexedRandom};

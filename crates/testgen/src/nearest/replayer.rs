@@ -1,7 +1,7 @@
 //! A [`Replayer`] runs lines in the world of a test contract, and says whether they show a finding.
 
 use super::{
-    edit::{Line, completed, sequence, transactions},
+    line::{Line, completed, sequence, transactions},
     recorded::Suite,
 };
 use crate::script::Script;

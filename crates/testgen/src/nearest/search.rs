@@ -3,7 +3,8 @@
 
 use super::{
     change::{Change, distinct, is_of_same_type},
-    edit::{Edit, Line, can_provide, cost},
+    edit::Edit,
+    line::{Line, can_provide, cost},
     recorded::{Quote, Suite},
     replayer::{End, MAX_GAS, Replayer},
     transplant::transplanted,
@@ -59,7 +60,9 @@ pub(super) fn edit(suite: &Suite, finding: &Finding) -> Option<(Finding, Edit)> 
     best.into_iter().find_map(|lines| {
         let same = search.replayer.judged(&lines)?;
         let mut edit = Edit::new(suite, &lines)?;
-        edit.compare_with_model(suite, &lines, &mut search.replayer);
+        if let Some(model) = &mut edit.model {
+            model.compare(suite, &lines, &mut search.replayer);
+        }
         Some((same, edit))
     })
 }
