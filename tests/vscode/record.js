@@ -1,5 +1,8 @@
-// Records `docs/loop.gif` and the walkthrough's images in a real workbench: an assertion is typed, underlined, explained and tested. No test
-// runs this. It takes the variables of `day.test.js`, and leaves each frame in BELLWETHER_TEST_OUTPUT.
+// Records `docs/loop.gif` and the walkthrough's images in a real workbench. An assertion is typed, underlined, explained, tested and fixed.
+// Then a contract without any rule shows a theft and the facts of a function.
+//
+// No test runs this. It takes the variables of `day.test.js`, and leaves each frame in BELLWETHER_TEST_OUTPUT. forge-std comes from the
+// packages that `cargo test` has installed in BELLWETHER_TEST_CACHE.
 
 "use strict";
 const assert = require("node:assert/strict");
@@ -12,14 +15,47 @@ const { gif } = require("./gif");
 const { killAll } = require("./processes");
 const { Workbench } = require("./workbench");
 
-const { BELLWETHER_SERVER, BELLWETHER_COMPILERS, BELLWETHER_FORGE, BELLWETHER_SOLC, BELLWETHER_TEST_OUTPUT } = process.env;
+const { BELLWETHER_SERVER, BELLWETHER_COMPILERS, BELLWETHER_FORGE, BELLWETHER_SOLC, BELLWETHER_TEST_CACHE, BELLWETHER_TEST_OUTPUT } = process.env;
 const ROOT = path.join(__dirname, "../..");
 const ASSERTION = "assert(address(this).balance >= totalShares + totalQueued);";
 const SKIM = "Sends what belongs to no depositor";
 const FIX = " - totalQueued";
+/** The project's own test, which the regression test is made from. */
+const UNIT_TEST = `// SPDX-License-Identifier: MIT
+pragma solidity ^0.8.20;
+
+import {Test} from "forge-std/Test.sol";
+import {Vault} from "../src/Vault.sol";
+
+contract VaultTest is Test {
+    uint256 constant AMOUNT = 1 ether;
+    address treasury = makeAddr("treasury");
+    address alice = address(0xA11CE);
+    Vault vault;
+
+    function setUp() public {
+        vault = new Vault(treasury);
+        vm.deal(alice, AMOUNT);
+    }
+
+    function test_skim_sendsTheFee() public {
+        vm.startPrank(alice);
+        vault.deposit{value: AMOUNT}();
+        vault.requestWithdrawal(AMOUNT);
+        vault.withdraw();
+        vm.stopPrank();
+
+        vault.skim();
+
+        assertEq(treasury.balance, 0.005 ether);
+    }
+}
+`;
+const REGRESSION_TEST = "test_skim_withoutWithdraw_doesNotPanic";
 
 /** 1280×720 pixels, with text that can be read at the width of a README. */
 const SCREEN = { viewport: { width: 960, height: 540 }, deviceScaleFactor: 4 / 3 };
+const STATUS_BAR_HEIGHT = 24;
 /** Where the pointer highlights nothing: beside the tabs. */
 const AWAY = [700, 15];
 const SETTINGS = {
@@ -36,12 +72,13 @@ const SETTINGS = {
   "editor.scrollBeyondLastColumn": 0,
   "editor.scrollbar.horizontal": "hidden",
   "files.autoSave": "off",
-  "terminal.integrated.fontSize": 13,
 };
 
 const folder = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), "bellwether-record-")));
 const project = path.join(folder, "vault");
 const vault = path.join(project, "src/Vault.sol");
+const tests = path.join(project, "test/Vault.t.sol");
+const streams = path.join(project, "src/Streams.sol");
 const frames = [];
 const images = {};
 let editor;
@@ -54,12 +91,17 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
   process.once(signal, () => process.exit(1));
 }
 
-/** Opens the vault of the fixtures, without its assertion. */
+/** Opens the vault of the fixtures, without its assertion and with a unit test. */
 async function open() {
   fs.mkdirSync(BELLWETHER_TEST_OUTPUT, { recursive: true });
   fs.cpSync(path.join(ROOT, "fixtures/vault"), project, { recursive: true });
   fs.rmSync(path.join(project, "src/VaultFixed.sol"));
   fs.writeFileSync(vault, fs.readFileSync(vault, "utf8").replace(/^ *assert\(.*\n/m, ""));
+  const [libraries] = fs.globSync(path.join(BELLWETHER_TEST_CACHE, "tools-*/node_modules/@layerzerolabs/toolbox-foundry/lib"));
+  assert.ok(libraries, "BELLWETHER_TEST_CACHE has no forge-std: run `cargo test --workspace` first");
+  fs.cpSync(path.join(libraries, "forge-std"), path.join(project, "lib/forge-std/src"), { recursive: true });
+  fs.mkdirSync(path.dirname(tests));
+  fs.writeFileSync(tests, UNIT_TEST);
 
   const workbench = await Workbench.start({
     folder,
@@ -100,14 +142,14 @@ async function settle() {
 }
 
 async function type(text) {
-  for (const part of text.match(/.{1,5}/g)) {
+  for (const part of text.match(/.{1,10}/g)) {
     await editor.page.keyboard.type(part);
-    await frame(130);
+    await frame(200);
   }
 }
 
-function lineOf(text) {
-  return fs.readFileSync(vault, "utf8").split("\n").findIndex((line) => line.includes(text)) + 1;
+function lineOf(file, text) {
+  return fs.readFileSync(file, "utf8").split("\n").findIndex((line) => line.includes(text)) + 1;
 }
 
 /** Scrolls down until the line with this text is the first. */
@@ -120,42 +162,31 @@ async function scrollTo(text) {
   }
 }
 
-/** Points at the squiggle, and drags the hover's lower edge down until the last call shows. */
-async function openHover() {
+/** Points at `target`, and drags the hover's lower edge down until the text `last` shows. */
+async function openHover(target, last) {
   const { mouse } = editor.page;
-  const squiggle = await editor.squiggle.first().boundingBox();
-  await mouse.move(squiggle.x + 20, squiggle.y + squiggle.height / 2);
+  const word = await target.boundingBox();
+  await mouse.move(word.x + 20, word.y + word.height / 2);
   const hover = editor.page.locator(".monaco-editor .monaco-hover:not(.hidden)");
-  await hover.getByText(/Found after/).waitFor();
+  const end = hover.getByText(last).first();
+  await end.waitFor();
+  await editor.page.waitForTimeout(1_000);
   const { x, y, height } = await hover.boundingBox();
-  const call = await hover.getByText("skim() → panic").first().boundingBox();
-  await mouse.move(x + 20, y + height, { steps: 20 });
-  await mouse.down();
-  await mouse.move(x + 20, call.y + call.height + 6, { steps: 5 });
-  await mouse.up();
-  await mouse.move(x + 20, y + height - 50);
+  const row = await end.boundingBox();
+  const bottom = Math.min(row.y + row.height + 6, SCREEN.viewport.height - STATUS_BAR_HEIGHT);
+  if (bottom > y + height) {
+    await mouse.move(x + 20, y + height, { steps: 20 });
+    await mouse.down();
+    await mouse.move(x + 20, bottom, { steps: 5 });
+    await mouse.up();
+    await mouse.move(x + 20, y + height - 50);
+  }
   await editor.page.waitForTimeout(500);
 }
 
-/** Runs the test, waits for the `end` of its output, and scrolls back to its result. */
-async function runWithForge(end) {
+async function breakAssertion() {
   const { page } = editor;
-  await editor.lens("Run with forge").click();
-  await editor.terminalSays(end);
-  const terminal = page.locator(".terminal-wrapper.active");
-  await terminal.hover();
-  while (!/Ran\s1\stest\sfor/.test(await terminal.locator(".xterm-rows").innerText())) {
-    await page.mouse.wheel(0, -10);
-    await page.waitForTimeout(150);
-  }
-  await page.mouse.move(...AWAY);
-  await settle();
-}
-
-async function record() {
-  await open();
-  const { page } = editor;
-  await editor.goToEndOf(lineOf("_send(treasury"));
+  await editor.goToEndOf(lineOf(vault, "_send(treasury"));
   await scrollTo(SKIM);
   await settle();
   await frame(1_200);
@@ -168,30 +199,37 @@ async function record() {
   await settle();
   await frame(2_000);
 
-  await openHover();
+  await openHover(editor.squiggle.first(), "skim() → panic");
   images.finding = await frame(5_000);
   await page.mouse.move(...AWAY);
+}
 
+async function generateTest() {
+  const { page } = editor;
   await page.keyboard.press("Control+1");
   await page.keyboard.press("Home");
   // VS Code asks for the actions again, and those of a menu that opens before then no longer run.
   await settle();
-  await editor.lightBulb("Generate regression test");
+  await editor.lightBulb(/Generate regression test(?! and)/);
   images["light-bulb"] = await frame(2_200, fs.readFileSync(path.join(BELLWETHER_TEST_OUTPUT, "4-light-bulb.png")));
-  await editor.tab("Vault.bellwether.t.sol", ".active").waitFor();
-  await page.locator(".view-line", { hasText: "test_skim_doesNotPanic" }).waitFor();
+  await editor.tab("Vault.t.sol", ".active").waitFor();
+  await page.locator(".view-line", { hasText: REGRESSION_TEST }).waitFor();
   await page.keyboard.press("Control+S");
-  await written(path.join(project, "test/Vault.bellwether.t.sol"), (text) => text.includes("test_skim_doesNotPanic"));
+  await written(tests, (text) => text.includes(REGRESSION_TEST));
   await editor.lens("✗ failing").waitFor();
-  await scrollTo("Bellwether finding");
+  await editor.toast.getByText("Bellwether has written").first().waitFor();
+  await editor.command("Notifications: Clear All Notifications");
+  await editor.goToEndOf(lineOf(tests, "function test_skim_sendsTheFee"));
+  await scrollTo("function test_skim_sendsTheFee");
+  await page.mouse.move(...AWAY);
   await settle();
-  await frame(3_000);
-  await runWithForge(/Terminal will be reused/);
-  images.test = await frame(3_000);
+  images.test = await frame(5_000);
+}
 
-  await editor.hidePanel();
+async function fix() {
+  const { page } = editor;
   await editor.tab("Vault.sol").click();
-  await editor.goToEndOf(lineOf("surplus = "));
+  await editor.goToEndOf(lineOf(vault, "surplus = "));
   await page.keyboard.press("ArrowLeft");
   await page.mouse.move(...AWAY);
   await scrollTo(SKIM);
@@ -200,13 +238,49 @@ async function record() {
   await type(FIX);
   await frame(700);
   await page.keyboard.press("Control+S");
-  await editor.statusSays("tests: 1 passed");
+  await editor.statusSays("tests: 2 passed");
   await settle();
   await frame(2_200);
+}
 
-  await editor.tab("Vault.bellwether.t.sol").click();
-  await runWithForge(/1 tests? passed, 0 failed[^]*Terminal will be reused/);
-  await frame(3_500);
+/** Opens the example of `docs/funds.md`, which has no assertion and no test. */
+async function showTheft() {
+  const { page } = editor;
+  const [, source] = /```solidity\n([^]*?)```/.exec(fs.readFileSync(path.join(ROOT, "docs/funds.md"), "utf8"));
+  fs.writeFileSync(streams, `// SPDX-License-Identifier: MIT\n${source}`);
+  await editor.insist(async (limit) => {
+    await editor.ask("Control+P", "src/Streams.sol", limit);
+    await editor.choice("Streams.sol").click(limit);
+  });
+  await editor.tab("Streams.sol", ".active").waitFor();
+  await page.keyboard.press("Control+S");
+  await editor.goToEndOf(lineOf(streams, "function cancel") - 1);
+  const warning = page.locator(".editor-instance .squiggly-warning").first();
+  await warning.waitFor();
+  await settle();
+  await scrollTo("function extend");
+  await page.mouse.move(...AWAY);
+  await settle();
+  await frame(2_000);
+  await openHover(warning, "Found after");
+  await frame(6_000);
+  await page.mouse.move(...AWAY);
+  await page.keyboard.press("Escape");
+}
+
+async function showFacts() {
+  const line = editor.page.locator(".view-line", { hasText: "function cancel" });
+  await openHover(line.getByText("cancel", { exact: true }), "again");
+  await frame(6_000);
+}
+
+async function record() {
+  await open();
+  await breakAssertion();
+  await generateTest();
+  await fix();
+  await showTheft();
+  await showFacts();
 
   fs.writeFileSync(path.join(ROOT, "docs/loop.gif"), gif(frames));
   for (const [name, png] of Object.entries(images)) {
