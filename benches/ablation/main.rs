@@ -32,7 +32,7 @@ use support::{
 
 const SEEDS: u64 = 24;
 /// Techniques that do nothing where there are no targets: the bench `lookahead` measures them.
-const OF_TARGETS: [&str; 2] = ["lookahead", "rare-split-points"];
+const OF_TARGETS: [&str; 1] = ["lookahead"];
 /// The significance level.
 const SIGNIFICANT: f64 = 0.05;
 

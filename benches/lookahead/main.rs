@@ -1,8 +1,7 @@
-//! Ablation of lookahead and its power schedule: `cargo bench --bench lookahead`.
+//! Ablation of lookahead: `cargo bench --bench lookahead`.
 //!
 //! It counts the transactions until the reachable assertion of the paper's running example (`fixtures/mill`,
-//! both variants) fails, in the paper's four configurations, with 24 seeds and one worker. It also runs without the
-//! just-missed technique, which reaches the assertion independently of the schedule.
+//! both variants) fails, with and without lookahead, with 24 seeds and one worker.
 //!
 //! `--seeds N` sets the number of seeds. Markdown goes to standard output, and progress to standard error.
 
@@ -11,7 +10,7 @@ mod search;
 mod support;
 
 use bellwether_evm::code::{BlockId, ProgramId};
-use bellwether_fuzzer::{Configuration, Targets, Techniques};
+use bellwether_fuzzer::{Targets, Techniques};
 use bellwether_world::harness::Harness;
 use search::{Goal, runs};
 use std::process::ExitCode;
@@ -39,41 +38,25 @@ fn main() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// One of the paper's configurations, with or without the just-missed technique.
-fn techniques(lookahead: Configuration, aims: bool) -> Techniques {
-    Techniques { lookahead, just_missed: aims, ..Techniques::default() }
-}
-
 fn example(seeds: u64) {
     line("### The paper's running example\n");
     line(
-        "| contract | aiming | configuration | reached | executions, median | quartiles | ms, median | quartiles | / B | p | A12 |",
+        "| contract | lookahead | reached | executions, median | quartiles | ms, median | quartiles | / on | p | A12 |",
     );
-    line("|---|---|---|---|---|---|---|---|---|---|---|");
+    line("|---|---|---|---|---|---|---|---|---|---|");
     for contract in CONTRACTS {
         let harness = support::harness("mill", contract);
         let blocks = assertions(&harness);
         let wanted = line_of(&harness, "flour != 4_309");
-        for aims in [false, true] {
-            let measure = |configuration: Configuration| {
-                say(&format!("{contract}: {configuration:?}, aiming {aims}"));
-                let goal = Goal { blocks: blocks.clone(), line: wanted };
-                runs(&harness, &goal, techniques(configuration, aims), CAP, seeds)
-            };
-            let best = measure(Configuration::B);
-            for configuration in [Configuration::A, Configuration::B, Configuration::C, Configuration::D] {
-                let other = if configuration == Configuration::B { best.clone() } else { measure(configuration) };
-                line(&row(
-                    &format!("{contract} | {} | {configuration:?}", if aims { "on" } else { "off" }),
-                    &other,
-                    &best,
-                ));
-            }
-        }
+        let goal = Goal { blocks, line: wanted };
+        let [off, on] = [false, true]
+            .map(|lookahead| runs(&harness, &goal, Techniques { lookahead, ..Techniques::default() }, CAP, seeds));
+        line(&row(&format!("{contract} | off"), &off, &on));
+        line(&row(&format!("{contract} | on"), &on, &on));
     }
 }
 
-/// A line that compares runs with those of B. A12 is how likely they take longer.
+/// A line that compares runs with those with lookahead. A12 is how likely they take longer.
 fn row(what: &str, other: &Runs, best: &Runs) -> String {
     let (left, right) = (other.executions(), best.executions());
     format!(

@@ -1,12 +1,11 @@
-//! Lookahead analysis on compiled Solidity: every jump is resolved, no block declared unreachable is entered, and paths
-//! differ by the targets that they can still reach.
+//! Lookahead analysis on compiled Solidity: every jump is resolved, and no block declared unreachable is entered.
 
 use crate::support::{campaign, projects, sandbox::Sandbox};
-use alloy_primitives::{U256, keccak256};
-use bellwether_analysis::lookahead::{Ahead, Lookahead, SplitPoint};
+use alloy_primitives::U256;
+use bellwether_analysis::lookahead::Lookahead;
 use bellwether_evm::{
     code::{BlockId, ProgramId, Programs, Stage},
-    evm::{Call, CallTarget, Executor, Observation, Snapshot, Status},
+    evm::{Executor, Snapshot},
 };
 use bellwether_source::{compile::Build, project::Project};
 use bellwether_world::{
@@ -16,25 +15,12 @@ use bellwether_world::{
 };
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
-use std::{collections::BTreeSet, sync::Arc};
+use std::sync::Arc;
 
 /// Transactions of each contract.
 const EXECUTIONS: u64 = 100;
 
 type Place = (ProgramId, BlockId);
-
-/// Runs the analysis, and fails if it cuts the path before a target that the path enters.
-fn sound(lookahead: &mut Lookahead, observation: &Observation, targets: &BTreeSet<Place>) -> Ahead {
-    lookahead.set_targets(targets.iter().copied());
-    let ahead = lookahead.analyze(observation);
-    if let (true, Some(SplitPoint { program, block })) = (ahead.is_cut, ahead.split_points.last()) {
-        let entered = observation.entered();
-        let cut = entered.iter().position(|place| place == &(*program, *block)).unwrap();
-        let missed: Vec<&Place> = entered[cut..].iter().filter(|place| targets.contains(place)).collect();
-        assert!(missed.is_empty(), "{missed:?} entered behind {program:?} {block:?}");
-    }
-    ahead
-}
 
 /// Random transactions of a contract, each from the state that the last one led to.
 fn transactions(harness: &Harness, seed: u64, count: u64, mut each: impl FnMut(&Executor)) {
@@ -105,26 +91,11 @@ fn check_fixtures(configure: impl Fn(&mut Project)) {
                 let program = harness.programs.id(harness.contract, stage);
                 assert!(lookahead.knows_jumps(program) || stores_functions(&harness), "{name}, {stage:?}");
             }
-            let mut seen = BTreeSet::new();
-            let mut rng = ChaCha8Rng::seed_from_u64(7);
             transactions(&harness, 1, EXECUTIONS, |executor| {
-                let observation = executor.observation();
-                let path = observation.entered();
-                for (program, block) in &path {
-                    assert!(lookahead.is_reachable(*program, *block), "{name} {program:?} {block:?}");
+                for (program, block) in executor.observation().entered() {
+                    assert!(lookahead.is_reachable(program, block), "{name} {program:?} {block:?}");
                 }
-                if path.is_empty() {
-                    return;
-                }
-                // Targets: the last block, a random block, and all new blocks.
-                let any = path[rng.random_range(0..path.len() as u64) as usize];
-                let fresh: BTreeSet<Place> = path.iter().copied().filter(|place| !seen.contains(place)).collect();
-                for targets in [path.last().copied().into_iter().collect(), [any].into(), fresh] {
-                    sound(&mut lookahead, observation, &targets);
-                }
-                seen.extend(path);
             });
-            assert_eq!(lookahead.work().misfits, 0, "{name}");
         }
     }
 }
@@ -159,10 +130,7 @@ fn nothing_declared_unreachable_is_entered_via_optimized_ir() {
 /// A contract `A` whose blocks are identified by a constant: the block of `mark = 0xbad1` is 0xbad1.
 struct Marked {
     harness: Harness,
-    executor: Executor,
-    deployed: Snapshot,
     lookahead: Lookahead,
-    creation: Observation,
 }
 
 impl Marked {
@@ -174,13 +142,7 @@ impl Marked {
         let programs = Arc::new(Programs::of(build));
         let id = build.find_contract("", "A").unwrap_or_else(|| panic!("{:#?}", build.diagnostics));
         let harness = Harness::new(build.clone(), programs.clone(), id).unwrap();
-        let mut executor = harness.executor();
-        executor.set_detailed(true);
-        let generator = Generator::new(harness.calls.clone(), World::senders(), World::senders());
-        let deployment = generator.deployment(&mut ChaCha8Rng::seed_from_u64(1));
-        let deployed = harness.set_up(&mut executor, &Setup::of(deployment), |_| {}).1.unwrap();
-        let creation = Observation { trace: executor.observation().trace.clone(), ..Observation::default() };
-        Self { harness, executor, deployed, lookahead: Lookahead::new(programs, []), creation }
+        Self { harness, lookahead: Lookahead::new(programs, []) }
     }
 
     fn program(&self, stage: Stage) -> ProgramId {
@@ -208,40 +170,6 @@ impl Marked {
     fn is_reachable(&mut self, mark: u64) -> bool {
         self.blocks(mark).into_iter().any(|(program, block)| self.lookahead.is_reachable(program, block))
     }
-
-    /// Calls a function, which must succeed.
-    fn call(&mut self, signature: &str, arguments: &[u64]) {
-        let mut data = keccak256(signature)[..4].to_vec();
-        arguments.iter().for_each(|word| data.extend(U256::from(*word).to_be_bytes::<32>()));
-        let state = &self.deployed;
-        let target = CallTarget::Account(self.harness.calls.main().address, data.into());
-        let call = Call {
-            sender: World::owner(),
-            target,
-            value: U256::ZERO,
-            moment: state.moment(),
-            gas_limit: None,
-            is_batched: false,
-            scripted: None,
-        };
-        let outcome = self.executor.execute(state, &call);
-        assert_eq!(outcome.status, Status::Success, "{signature} {arguments:?}");
-    }
-
-    /// Analyses a call, with the blocks of these marks as targets.
-    fn ahead(&mut self, signature: &str, arguments: &[u64], marks: &[u64]) -> Ahead {
-        let targets: BTreeSet<Place> = marks.iter().flat_map(|mark| self.blocks(*mark)).collect();
-        self.call(signature, arguments);
-        let ahead = sound(&mut self.lookahead, self.executor.observation(), &targets);
-        assert_eq!(self.lookahead.work().misfits, 0);
-        ahead
-    }
-
-    /// The number of distinct lookahead ids among these calls.
-    fn prefixes(&mut self, signature: &str, calls: &[&[u64]], marks: &[u64]) -> usize {
-        let ids: BTreeSet<_> = calls.iter().map(|arguments| self.ahead(signature, arguments, marks).id).collect();
-        ids.len()
-    }
 }
 
 /// Figure 2 of the paper, with each assertion written as a branch.
@@ -262,8 +190,6 @@ const BAR: &str = "contract A { uint256 mark;
             if (ret == 5687) { mark = 0xbad22; }
         }
     } } }";
-const BAR_SIGNATURE: &str = "bar(uint256,uint256,uint256,uint256,uint256)";
-const EVEN: [&[u64]; 4] = [&[9, 2, 4, 250, 1], &[9, 2, 4, 30, 1], &[1, 4, 2, 250, 1], &[200, 0, 2, 3, 5]];
 
 #[test]
 fn the_papers_example() {
@@ -272,17 +198,6 @@ fn the_papers_example() {
     assert!(!a.is_reachable(0xbad19));
     assert!(a.is_reachable(0xbad20), "256 and 257 are joined");
     assert!(a.is_reachable(0xbad22));
-    // Once x is even nothing leads to the last target, whatever the loops do.
-    assert_eq!(a.prefixes(BAR_SIGNATURE, &EVEN, &[0xbad14, 0xbad19, 0xbad22]), 1);
-    // The third target depends on `ret`, so the prefix extends until that is known.
-    let with_y_odd: &[u64] = &[9, 2, 5, 250, 1];
-    assert_eq!(a.prefixes(BAR_SIGNATURE, &[EVEN[0], EVEN[1], EVEN[2], EVEN[3]], &[0xbad20, 0xbad22]), 1);
-    assert_eq!(a.prefixes(BAR_SIGNATURE, &[EVEN[0], EVEN[1], with_y_odd], &[0xbad20, 0xbad22]), 2);
-    // With an odd x the prefix ends after the comparison.
-    let odd = a.ahead(BAR_SIGNATURE, &[0, 1, 0, 0, 7], &[0xbad22]);
-    let even = a.ahead(BAR_SIGNATURE, EVEN[0], &[0xbad22]);
-    assert!(odd.is_cut && even.is_cut);
-    assert_ne!(odd.id, even.id);
 }
 
 #[test]
@@ -293,12 +208,6 @@ fn the_papers_example_where_constants_are_not_enough() {
         .replace("if (ret != z) { mark = 0xbad19; }", "if (x == 42 - w * z) { mark = 0xbad19; }");
     let mut a = Marked::new(&source);
     assert!(a.is_reachable(0xbad19));
-    // Each iteration count gives its own prefix, but the split points are the same.
-    assert_eq!(a.prefixes(BAR_SIGNATURE, &EVEN, &[0xbad19, 0xbad22]), 4);
-    let [one, other] = [EVEN[0], EVEN[1]].map(|call| a.ahead(BAR_SIGNATURE, call, &[0xbad19, 0xbad22]));
-    assert_eq!(one.split_points, other.split_points);
-    let odd = a.ahead(BAR_SIGNATURE, &[0, 1042, 0, 0, 7], &[0xbad19, 0xbad22]);
-    assert!(odd.split_points.iter().any(|point| !one.split_points.contains(point)));
 }
 
 #[test]
@@ -326,22 +235,6 @@ fn the_distance_to_a_target_is_counted_in_blocks() {
 }
 
 #[test]
-fn internal_calls_return_to_their_caller() {
-    let mut a = Marked::new(
-        "contract A { uint256 mark; uint256 n;
-            function f(uint256 x) external { step(x); if (x == 3) { mark = 0xf001; } }
-            function g(uint256 x) external { step(x); step(x + 1); if (x == 4) { mark = 0xf002; } }
-            function step(uint256 x) internal { for (uint256 i = 0; i < 4; i++) { n += x; } }
-        }",
-    );
-    let f = a.ahead("f(uint256)", &[1], &[0xf002]);
-    let g = a.ahead("g(uint256)", &[1], &[0xf002]);
-    assert!(f.is_cut && f.split_points.len() < g.split_points.len());
-    assert_eq!(a.prefixes("f(uint256)", &[&[1], &[2], &[3]], &[0xf002]), 1);
-    assert_eq!(a.prefixes("f(uint256)", &[&[1], &[2], &[3]], &[0xf001]), 2);
-}
-
-#[test]
 fn constants_propagate_through_storage() {
     let mut a = Marked::new(
         "contract A { uint256 mark; uint256 mode; bool locked; mapping(address => uint256) balances;
@@ -359,30 +252,18 @@ fn constants_propagate_through_storage() {
 }
 
 #[test]
-fn a_call_can_reenter_anywhere_and_a_transfer_only_receive() {
+fn an_external_call_can_change_storage() {
     let mut a = Marked::new(
         "interface I { function ping() external; }
         contract A { uint256 mark; uint256 mode;
-            receive() external payable { if (mode == 9) { mark = 0xf001; } }
-            function other(uint256 x) external { if (x == 3) { mark = 0xf002; } }
             function calls(I i, uint256 x) external { mode = 1; if (x == 0) { i.ping(); } if (mode == 2) { mark = 0xf003; } }
-            function pays(address payable to, uint256 x) external { if (x == 1) { to.transfer(x); } mode = 4; }
-            function asks(uint256 x) external { bytes32 h = sha256(abi.encode(x)); if (h == 0) { mark = 0xf004; } }
         }",
     );
-    // `pays` can reenter only `receive`.
-    assert!(a.ahead("pays(address,uint256)", &[0x1234, 0], &[0xf002]).is_cut);
-    let other = a.ahead("pays(address,uint256)", &[0x1234, 0], &[0xf002]);
-    let receive = a.ahead("pays(address,uint256)", &[0x1234, 0], &[0xf001]);
-    assert!(other.split_points.len() < receive.split_points.len());
-    assert_eq!(a.prefixes("asks(uint256)", &[&[1], &[2]], &[0xf001, 0xf002]), 1);
-    // An external call can reenter any function. Without one, stored values stay known.
     assert!(a.is_reachable(0xf003));
-    assert!(a.ahead("calls(address,uint256)", &[0x1234, 1], &[0xf002, 0xf003]).is_cut);
 }
 
 #[test]
-fn function_pointers_are_known_where_they_are_set() {
+fn a_stored_function_pointer_is_an_unknown_jump() {
     let mut a = Marked::new(
         "contract A { uint256 mark; function() internal stored;
             function choose(bool first) external { function() internal f = first ? one : two; f(); mark = 7; }
@@ -394,12 +275,6 @@ fn function_pointers_are_known_where_they_are_set() {
     );
     let runtime = a.program(Stage::Runtime);
     assert!(!a.lookahead.knows_jumps(runtime));
-    let first = a.ahead("choose(bool)", &[1], &[0xf002]);
-    assert!(first.is_cut);
-    a.call("keep()", &[]);
-    a.deployed = a.executor.commit();
-    // The pointer's destination is known once the path has jumped there.
-    assert!(a.ahead("run()", &[], &[0xf002]).is_cut);
 }
 
 #[test]
@@ -412,9 +287,6 @@ fn creation_code_is_analysed() {
     );
     assert!(a.is_reachable(0xf001));
     assert!(a.is_reachable(0xf002), "what an immutable is stands in no code");
-    let targets: BTreeSet<Place> = a.blocks(0xf001).into_iter().collect();
-    let Marked { lookahead, creation, .. } = &mut a;
-    assert!(sound(lookahead, creation, &targets).is_cut);
 }
 
 #[test]
@@ -431,5 +303,4 @@ fn inherited_code_and_libraries_resolve() {
     for (id, program) in a.harness.programs.clone().iter() {
         assert!(a.lookahead.knows_jumps(id), "{:?} {:?}", program.contract, program.stage);
     }
-    assert!(a.ahead("plain(uint256)", &[1], &[0xf001, 0xf002]).is_cut);
 }

@@ -1,8 +1,8 @@
 //! Targets: how they are chosen, and how a session reaches them or proves them unreachable.
 
-use crate::support::{self, campaign::median, sandbox::Sandbox};
+use crate::support::{campaign::median, sandbox::Sandbox};
 use bellwether_evm::code::{Programs, Stage};
-use bellwether_fuzzer::{Configuration, Fuzzer, Session, TargetState, Targets, Techniques};
+use bellwether_fuzzer::{Fuzzer, Session, TargetState, Targets, Techniques};
 use bellwether_source::{compile::SourceId, project::Config};
 use bellwether_world::harness::Harness;
 use std::sync::Arc;
@@ -94,7 +94,7 @@ fn an_assertion_on_a_line_is_reached_when_it_fails() {
 #[test]
 fn without_lookahead_nothing_is_proved() {
     let harness = harness(SAFE);
-    let techniques = Techniques { lookahead: Configuration::A, ..Techniques::default() };
+    let techniques = Techniques { lookahead: false, ..Techniques::default() };
     let ended = session(&harness, Targets::of_lines(&harness, SourceId(0), 17..=17), techniques, 5_000);
     assert_eq!(ended.targets.states(), [TargetState::Open]);
     assert!(ended.lookahead_time().is_zero());
@@ -171,34 +171,6 @@ fn branches_guarding_a_target_are_solved_first() {
             other => panic!("{other:?}"),
         }
     };
-    let [without, with] = [Configuration::A, Configuration::B].map(|lookahead| median(|seed| reached(lookahead, seed)));
+    let [without, with] = [false, true].map(|lookahead| median(|seed| reached(lookahead, seed)));
     assert!(with < 60 && 2 * with < without, "medians: {with} with lookahead, {without} without");
-}
-
-/// Lookahead skips paths that lead to no target, so it reaches the rare branch sooner.
-#[test]
-#[ignore = "a long search"]
-fn configurations_differ_and_are_deterministic() {
-    let mill = support::fixture("mill").join("src/Mill.sol");
-    let text = std::fs::read_to_string(mill).unwrap();
-    let harness = harness(&text[text.find("contract Mill").unwrap()..].replace("contract Mill", "contract A"));
-    let asserts = |target: &&bellwether_fuzzer::Target| {
-        let text = &harness.build.source(target.source).text;
-        target.fails && text.lines().nth(target.line as usize - 1).unwrap().contains("assert(")
-    };
-    let first = Targets::of_first_build(&harness);
-    let blocks: Vec<_> = first.list().iter().filter(asserts).flat_map(|target| target.blocks.clone()).collect();
-    let run = |lookahead| {
-        let techniques = Techniques { lookahead, just_missed: false, ..Techniques::default() };
-        let ended = session(&harness, Targets::of_blocks(&harness, blocks.clone()), techniques, 30_000);
-        let executions = |state: &TargetState| match state {
-            TargetState::Reached { executions, .. } => Some(*executions),
-            TargetState::Open | TargetState::Unreachable => None,
-        };
-        (ended.path_count(), ended.targets.states().iter().map(executions).collect::<Vec<_>>())
-    };
-    let all = [Configuration::A, Configuration::B, Configuration::C, Configuration::D].map(run);
-    assert_eq!(all, [Configuration::A, Configuration::B, Configuration::C, Configuration::D].map(run));
-    assert!((1..4).all(|other| all[0] != all[other]) && all[1] != all[3], "{all:?}");
-    assert!(all[1].1.iter().any(Option::is_some), "{all:?}");
 }

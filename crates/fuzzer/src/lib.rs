@@ -4,7 +4,7 @@
 //! A [`Fuzzer`] is one worker's part of a session. In each step it replays a sequence of an earlier build (`fuzzer/stages/replay.rs`),
 //! tries deployments (`stages/deploy.rs`), runs the search within its share (`stages/search.rs`, `stages/shares.rs`), or draws another
 //! stage by weight. `execute.rs` is the one place from which a transaction is kept. While targets of the user or of a
-//! change are open, entries are picked by the schedule of the lookahead paper (`schedule.rs`, `steer.rs`).
+//! change are open, the branches that lead to one come first (`steer.rs`).
 //!
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
@@ -13,7 +13,6 @@ mod event;
 pub mod fuzzer;
 mod options;
 mod progress;
-mod schedule;
 pub mod session;
 pub mod stride;
 pub mod target;
@@ -32,7 +31,6 @@ pub use fuzzer::Fuzzer;
 pub use fuzzer::dictionary_of;
 pub use options::{Lines, Options};
 pub use progress::{Progress, TargetReport};
-pub use schedule::Configuration;
 pub use session::Session;
 pub use session::callers::Callers;
 pub use session::remarks::Remark;

@@ -231,7 +231,7 @@ impl Targets {
         self.named
     }
 
-    /// Whether the schedule is used: the targets guide the fuzzers, and at least one of them is open.
+    /// Whether the targets guide the fuzzers, and at least one of them is open.
     pub(super) fn guide(&self) -> bool {
         self.has_open_named() || self.of_annotations.as_ref().is_some_and(|of_annotations| of_annotations.guide())
     }

@@ -1,7 +1,6 @@
 //! [`Techniques`] are the switches of the fuzzer's techniques, so that benchmarks can measure the effect of each by leaving it
 //! out.
 
-use super::schedule::Configuration;
 use bellwether_search::search::Switches;
 
 /// The techniques that are switched on: all of them by default.
@@ -13,10 +12,8 @@ pub struct Techniques {
     pub aggressive: bool,
     /// Extends sequences for functions that need other states according to aggressive runs (HARVEY §V).
     pub demand_driven: bool,
-    /// The schedule's use of the lookahead analysis while there are targets (Wüstholz and Christakis).
-    pub lookahead: Configuration,
-    /// Gives energy for rare split points beside rare lookahead ids.
-    pub rare_split_points: bool,
+    /// Prefers the branches that lead to a target, and proves code unreachable (Wüstholz and Christakis).
+    pub lookahead: bool,
     /// Searches from the inputs that missed a branch by the least (sFuzz §3.2).
     pub just_missed: bool,
     /// Uses constants from the code, and values seen at run time.
@@ -31,8 +28,7 @@ impl Default for Techniques {
             prediction: true,
             aggressive: true,
             demand_driven: true,
-            lookahead: Configuration::default(),
-            rare_split_points: true,
+            lookahead: true,
             just_missed: true,
             dictionary: true,
             input_to_state: true,
@@ -42,16 +38,8 @@ impl Default for Techniques {
 
 impl Techniques {
     /// The names by which the command line switches techniques off.
-    pub const NAMES: [&str; 8] = [
-        "prediction",
-        "aggressive",
-        "demand-driven",
-        "lookahead",
-        "rare-split-points",
-        "just-missed",
-        "dictionary",
-        "input-to-state",
-    ];
+    pub const NAMES: [&str; 7] =
+        ["prediction", "aggressive", "demand-driven", "lookahead", "just-missed", "dictionary", "input-to-state"];
 
     /// The switches of the search.
     pub(super) fn search(self) -> Switches {
@@ -61,7 +49,7 @@ impl Techniques {
 
     /// Whether objectives are ordered by their distance to a target.
     pub(super) fn orders_objectives(self) -> bool {
-        self.just_missed && matches!(self.lookahead, Configuration::B | Configuration::D)
+        self.just_missed && self.lookahead
     }
 
     /// Switches a technique off; `false` if there is none of this name.
@@ -70,11 +58,7 @@ impl Techniques {
             "prediction" => &mut self.prediction,
             "aggressive" => &mut self.aggressive,
             "demand-driven" => &mut self.demand_driven,
-            "lookahead" => {
-                self.lookahead = Configuration::A;
-                return true;
-            }
-            "rare-split-points" => &mut self.rare_split_points,
+            "lookahead" => &mut self.lookahead,
             "just-missed" => &mut self.just_missed,
             "dictionary" => &mut self.dictionary,
             "input-to-state" => &mut self.input_to_state,

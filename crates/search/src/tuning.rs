@@ -171,13 +171,6 @@ tuning! {
 
     // Targets.
 
-    /// After this many entries without energy in a row, the last one is mutated once.
-    skipped_entries: usize = 64;
-    /// The initial budget of lookahead analyses, each run when an entry is picked.
-    first_looks: u64 = 128;
-    /// Transactions per additional lookahead analysis. On a large contract, an analysis costs as much as ten
-    /// executions.
-    look_interval: u64 = 512;
     /// Transactions before a first build tries to prove its targets unreachable. Most are reached by then.
     late_proofs: u64 = 20_000;
 

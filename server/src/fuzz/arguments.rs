@@ -3,7 +3,7 @@
 use super::{cost::CostLimit, wanted::Wanted};
 use crate::{exchange::Address, fork_arguments::ForkArguments, output, roots::roots, user_file};
 use anyhow::{Context, Result, anyhow, bail};
-use bellwether_fuzzer::{Configuration, Options, Techniques};
+use bellwether_fuzzer::{Options, Techniques};
 use bellwether_oracle::oracle::OracleMeta;
 use bellwether_search::corpus::store::CorpusStore;
 use bellwether_source::project::{Config, Level, Project, check_glob};
@@ -126,9 +126,6 @@ pub(crate) struct Arguments {
     pub(crate) seed: Option<u64>,
     #[arg(long, value_name = "TECHNIQUE", help = technique_help(), help_heading = HOW)]
     without: Vec<String>,
-    /// For benchmarks: steer the search by static analysis (B), partly (C, D) or not at all (A) [default: B]
-    #[arg(long, value_name = "A|B|C|D", help_heading = HOW)]
-    lookahead_config: Option<String>,
 
     /// Compile with this compiler: an executable or a version
     #[arg(long, value_name = "PATH|VERSION", help_heading = COMPILING)]
@@ -291,15 +288,6 @@ impl Arguments {
     /// The campaign options for one project.
     pub(crate) fn options(&self, seed: u64, executions: Option<u64>) -> Result<Options> {
         let mut techniques = Techniques::default();
-        if let Some(name) = &self.lookahead_config {
-            let Some(configuration) = Configuration::from_name(name) else {
-                bail!(
-                    "--lookahead-config {name}: no such configuration; give one of {}",
-                    Configuration::NAMES.join(", ")
-                );
-            };
-            techniques.lookahead = configuration;
-        }
         for name in &self.without {
             if !techniques.switch_off(name) {
                 bail!("--without {name}: no such technique; give one of {}", Techniques::NAMES.join(", "));

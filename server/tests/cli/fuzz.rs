@@ -475,7 +475,6 @@ fn bad_input_is_an_error_that_says_what_to_do() {
             vec!["fuzz", ".", "--without", "snapshots"],
             "--without snapshots: no such technique; give one of prediction, aggressive",
         ),
-        (vec!["fuzz", ".", "--lookahead-config", "E"], "no such configuration; give one of A, B, C, D"),
         (vec!["fuzz", ".", "--target", "Counter.sol"], "write FILE:LINE"),
         (vec!["fuzz", ".", "--max-cost", "5"], "give the budget and this machine's price per hour"),
         (

@@ -36,9 +36,9 @@ pub(super) fn may_send_ether(words: &mut Words, state: &AbstractState, byte: u8)
     value.is_some_and(|value| state.value(words, value) != Some(U256::ZERO))
 }
 
-/// Applies the call opcode `byte` to `state`, and returns the kind of callee. `success` is the call's result, if known.
+/// Applies the call opcode `byte` to `state`, and returns the kind of callee.
 /// `None` if the instruction halts the frame.
-pub(super) fn call(words: &mut Words, state: &mut AbstractState, byte: u8, success: Option<bool>) -> Option<Callee> {
+pub(super) fn call(words: &mut Words, state: &mut AbstractState, byte: u8) -> Option<Callee> {
     let callee = if matches!(byte, opcode::CREATE | opcode::CREATE2) {
         for _ in 0..if byte == opcode::CREATE { 3 } else { 4 } {
             state.pop()?;
@@ -53,8 +53,7 @@ pub(super) fn call(words: &mut Words, state: &mut AbstractState, byte: u8, succe
         overwrite(words, state, to, length)?;
         callee
     };
-    // A failed call was undone, and a static call changes nothing.
-    if callee != Callee::Precompile && success != Some(false) && byte != opcode::STATICCALL {
+    if callee != Callee::Precompile && byte != opcode::STATICCALL {
         if callee != Callee::Transfer {
             state.storage.forget();
         }
@@ -62,11 +61,7 @@ pub(super) fn call(words: &mut Words, state: &mut AbstractState, byte: u8, succe
         state.transient.forget();
     }
     state.returned = state.any(words);
-    let result = match (byte, success) {
-        (_, Some(false)) => words.known(U256::ZERO),
-        (opcode::CREATE | opcode::CREATE2, _) | (_, None) => state.any(words),
-        (_, Some(true)) => words.known(U256::ONE),
-    };
+    let result = state.any(words);
     state.push(result)?;
     Some(callee)
 }

@@ -4,18 +4,15 @@
 use super::{
     code::Code,
     domain::Words,
+    forward::ForwardAnalysis,
     jumps::{self, Node},
     reach::{Beyond, Reach},
-    state::AbstractState,
-    suffix::{ForwardAnalysis, GRAPH, VisitOrder},
 };
 use bellwether_evm::code::BlockId;
 use std::collections::VecDeque;
 
 /// Sentinel for an infinite or unknown distance.
 pub(super) const FAR: u32 = u32::MAX;
-/// The nodes of a coarse graph that cost as much as one visit of the forward analysis. Heuristic.
-const NODES_PER_VISIT: usize = 32;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Precision {
@@ -32,16 +29,13 @@ pub(super) struct ControlFlowGraph {
     pub(super) entry: Reach,
     /// Whether every jump target is resolved.
     pub(super) is_complete: bool,
-    /// The position of each block in reverse postorder.
-    pub(super) place: Vec<u32>,
+    block_count: usize,
     /// The block of each node.
     blocks: Vec<BlockId>,
     successors: Edges,
     predecessors: Edges,
     /// The nodes with exits from the program.
     exits: Vec<(u32, Reach)>,
-    /// The cost of building it, in visits of blocks.
-    pub(super) visits: u32,
 }
 
 impl ControlFlowGraph {
@@ -50,23 +44,20 @@ impl ControlFlowGraph {
         let count = code.program.blocks.len();
         if count == 0 || precision == Precision::Coarse {
             let nodes = if count == 0 { Vec::new() } else { jumps::follow(code, words) };
-            return Some(Self::of(&nodes, count, Reach::nothing(count), (nodes.len() / NODES_PER_VISIT) as u32));
+            return Some(Self::of(&nodes, count, Reach::nothing(count)));
         }
-        let state = AbstractState::entry(words);
-        let order = VisitOrder { distance: None, place: None, limits: GRAPH };
-        let mut search = ForwardAnalysis::new(code, words, BlockId(0), 0, &state, order);
-        search.run_until(|_| stop()).then(|| {
+        let mut search = ForwardAnalysis::new(code, words);
+        search.run(stop).then(|| {
             let nodes =
                 search.nodes.into_iter().map(|node| Node { block: node.block, next: node.next, beyond: node.beyond });
-            Self::of(&Vec::from_iter(nodes), count, search.reach, search.visits)
+            Self::of(&Vec::from_iter(nodes), count, search.reach)
         })
     }
 
-    fn of(nodes: &[Node], blocks: usize, mut entry: Reach, visits: u32) -> Self {
-        let (mut place, mut edges, mut exits) = (vec![FAR; blocks], Vec::new(), Vec::new());
-        for (position, number) in (0..).zip(postorder(nodes).into_iter().rev()) {
-            let Node { block, next, beyond } = &nodes[number as usize];
-            place[block.0 as usize] = place[block.0 as usize].min(position);
+    fn of(nodes: &[Node], block_count: usize, mut entry: Reach) -> Self {
+        let mut edges = Vec::new();
+        let mut exits = Vec::new();
+        for (number, Node { block, next, beyond }) in (0..).zip(nodes) {
             entry.add(*block);
             edges.extend(next.iter().map(|next| (number, *next)));
             if *beyond != Reach::nothing(0) {
@@ -77,24 +68,24 @@ impl ControlFlowGraph {
         Self {
             is_complete: !entry.goes_beyond(Beyond::Anything),
             entry,
-            place,
+            block_count,
             blocks: nodes.iter().map(|node| node.block).collect(),
             successors: Edges::new(nodes.len(), edges.iter().copied()),
             predecessors: Edges::new(nodes.len(), edges.iter().map(|(from, to)| (*to, *from))),
             exits,
-            visits,
         }
     }
 
     /// Its approximate size in memory.
     pub(super) fn bytes(&self) -> usize {
-        size_of::<u32>() * (self.place.len() + 3 * self.blocks.len() + 2 * self.successors.ends.len())
-            + size_of_val(&*self.exits)
+        size_of::<u32>() * (3 * self.blocks.len() + 2 * self.successors.ends.len()) + size_of_val(&*self.exits)
     }
 
     /// The blocks reachable from `block` that have an exit of kind `way`. `None` if a jump is unknown.
     pub(super) fn leaving(&self, block: BlockId, way: Beyond) -> Option<Vec<BlockId>> {
-        self.place.get(block.0 as usize).filter(|_| self.is_complete)?;
+        if !self.is_complete || block.0 as usize >= self.block_count {
+            return None;
+        }
         let distance = self.search(&self.successors, self.nodes_of(|it| it == block));
         let leaving =
             self.exits.iter().filter(|(_, exits)| exits.goes_beyond(way)).map(|(node, _)| self.blocks[*node as usize]);
@@ -116,7 +107,7 @@ impl ControlFlowGraph {
 
     /// The least distance of each block from these nodes, by breadth-first search.
     fn search(&self, edges: &Edges, start: impl Iterator<Item = u32>) -> Vec<u32> {
-        let (mut distances, mut seen) = (vec![FAR; self.place.len()], vec![false; self.blocks.len()]);
+        let (mut distances, mut seen) = (vec![FAR; self.block_count], vec![false; self.blocks.len()]);
         let mut queue = VecDeque::from_iter(start.map(|node| (node as usize, 0)));
         while let Some((node, distance)) = queue.pop_front() {
             if !std::mem::replace(&mut seen[node], true) {
@@ -154,30 +145,4 @@ impl Edges {
     fn of(&self, node: usize) -> &[u32] {
         &self.ends[self.offsets[node] as usize..self.offsets[node + 1] as usize]
     }
-}
-
-/// The nodes in depth-first postorder.
-fn postorder(nodes: &[Node]) -> Vec<u32> {
-    let mut order = Vec::with_capacity(nodes.len());
-    let mut seen = vec![false; nodes.len()];
-    let mut open: Vec<(u32, usize)> = Vec::new();
-    if !nodes.is_empty() {
-        seen[0] = true;
-        open.push((0, 0));
-    }
-    while let Some((node, child)) = open.last_mut() {
-        match nodes[*node as usize].next.get(*child) {
-            Some(next) => {
-                *child += 1;
-                if !std::mem::replace(&mut seen[*next as usize], true) {
-                    open.push((*next, 0));
-                }
-            }
-            None => {
-                order.push(*node);
-                open.pop();
-            }
-        }
-    }
-    order
 }

@@ -80,11 +80,6 @@ pub(super) struct Words {
 }
 
 impl Words {
-    /// The number of interned words.
-    pub(super) fn len(&self) -> usize {
-        self.nodes.len()
-    }
-
     pub(super) fn node(&self, word: Word) -> Expression {
         self.nodes[word.0 as usize]
     }

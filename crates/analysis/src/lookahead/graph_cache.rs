@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use std::sync::{Arc, OnceLock};
 
 /// The memory beyond which the least recently used graphs are dropped. Heuristic.
-const MAX_BYTES: usize = 16 << 20;
+const MAX_BYTES: usize = 8 << 20;
 
 /// The graphs, the most recently used first. Each is built outside the lock.
 static GRAPHS: Mutex<Vec<(Key, Slot)>> = Mutex::new(Vec::new());

@@ -85,7 +85,7 @@ fn run(code: &Code, pushes: &[u32], node: &mut Node, stack: &mut Vec<u32>) -> Op
             | opcode::STATICCALL
             | opcode::CREATE
             | opcode::CREATE2 => {
-                [Beyond::AnyCode, Beyond::Transfer, Beyond::Ether, Beyond::Tokens]
+                [Beyond::AnyCode, Beyond::Ether, Beyond::Tokens]
                     .into_iter()
                     .for_each(|exit| node.beyond.add_beyond(exit));
             }

@@ -15,10 +15,8 @@ pub(super) struct Reach {
 /// The kinds of exit from a program.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Beyond {
-    /// A call of any code, with any input.
+    /// A call of any code.
     AnyCode,
-    /// A transfer to any code.
-    Transfer,
     /// An unknown jump target, or an exceeded analysis limit.
     Anything,
     /// A possible ether transfer, direct or through delegated code.
@@ -43,10 +41,8 @@ impl Reach {
 
     /// Adds the code that a call may run.
     pub(super) fn add_call(&mut self, callee: Callee) {
-        match callee {
-            Callee::Precompile => {}
-            Callee::Transfer => self.add_beyond(Beyond::Transfer),
-            Callee::AnyCode => self.add_beyond(Beyond::AnyCode),
+        if callee != Callee::Precompile {
+            self.add_beyond(Beyond::AnyCode);
         }
     }
 

@@ -3,8 +3,9 @@
 
 use super::{
     cost::Cost, credit::Credit, dictionary::dictionary, enablers::Enablers, evaluations::Evaluations,
-    examples::Examples, experiments::Experiments, frontier::Frontier, guidance::Guidance, invariants::Invariants,
-    keys::KnownKeys, leads::Leads, light_runs::LightRuns, sampling::Sampling, setups::Setups, successes::Successes,
+    examples::Examples, experiments::Experiments, frontier::Frontier, invariants::Invariants, keys::KnownKeys,
+    leads::Leads, light_runs::LightRuns, sampling::Sampling, setups::Setups, successes::Successes,
+    target_calls::TargetCalls,
 };
 use crate::session::{Session, call_records::CallRecords};
 use alloy_primitives::{Address, U256, map::HashSet};
@@ -53,7 +54,9 @@ pub(super) struct Context {
     pub(super) guards: Guards,
     pub(super) enablers: Enablers,
     pub(super) search: Search,
-    pub(super) guidance: Guidance,
+    pub(super) target_calls: TargetCalls,
+    /// The version of the targets for which the distances of missed branches were measured.
+    pub(super) steered_for: Option<u64>,
     /// Transactions since new code was last reached.
     pub(super) stale: u64,
     /// Transactions since the fuzzer was created; the clock for waiting objectives.
@@ -130,7 +133,8 @@ impl Context {
                 session.tuning.clone(),
                 session.meter.clone(),
             ),
-            guidance: Guidance::new(&session),
+            target_calls: TargetCalls::of(&session.targets),
+            steered_for: None,
             stale: 0,
             clock: 0,
             selectors: selectors(harness),
@@ -173,7 +177,7 @@ impl Context {
                 Shared::Entry(entry) if !self.can_vary(&entry.transaction) => {}
                 Shared::Entry(entry) => {
                     self.queue_objectives(&entry);
-                    self.keep_entry(entry);
+                    self.corpus.keep(entry);
                 }
                 Shared::State(state) => {
                     let rng = &mut self.rng;
@@ -198,7 +202,6 @@ impl Context {
             self.frontier.retain(&kept);
             self.evaluations.retain(&kept);
             self.search.retain(&kept, &self.session.meter);
-            self.guidance.picked = None;
             self.leads.clear();
         }
     }

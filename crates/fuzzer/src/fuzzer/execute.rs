@@ -125,7 +125,7 @@ impl Context {
     /// Shows a transaction to each feedback, and to the session.
     fn show(&mut self, facts: &Facts<'_>) {
         let feedbacks: [&mut dyn Feedback; _] =
-            [&mut self.generator, &mut self.guidance, &mut self.leads, &mut self.frontier];
+            [&mut self.generator, &mut self.target_calls, &mut self.leads, &mut self.frontier];
         for feedback in feedbacks {
             feedback.observe(facts);
         }

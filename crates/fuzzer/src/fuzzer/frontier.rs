@@ -42,6 +42,8 @@ const LEAST_GAIN: usize = 6;
 
 /// How much likelier a check is picked than a branch on which as much was spent. Heuristic.
 const CHECK_WEIGHT: u64 = 32;
+/// The same for a branch that leads to a target which no call has reached.
+const TARGET_WEIGHT: u64 = 32;
 /// The same for a branch of a function that a check depends on.
 const SLICE_WEIGHT: u64 = 4;
 /// Checks get half of all picks on top, unless each has been charged this much. Heuristic.
@@ -87,6 +89,7 @@ pub(super) struct Front {
     is_assertion: bool,
     /// Whether it is a check that the last edit has added or changed, or a flag.
     is_new_check: bool,
+    leads_to_target: bool,
     nearest: Vec<Nearest>,
     /// Misses with other values in `places`, and those that were once the nearest.
     others: Vec<Miss>,
@@ -123,6 +126,17 @@ impl Aim {
             Self::Flag(variable) => Goal::Flag(variable),
             Self::Change(_, variable) => Goal::Change(variable),
         }
+    }
+
+    /// Whether it is a branch on the way to an edit, or to a line that the user has named.
+    fn leads_to_target(self, session: &Session) -> bool {
+        let Self::Edge(edge) = self else { return false };
+        session.targets.has_open_named()
+            && match distance_to_target(session, Objective::Edge(edge)) {
+                TargetDistance::Zero => true,
+                TargetDistance::Blocks(blocks) => blocks < u32::MAX,
+                TargetDistance::Unguided | TargetDistance::Unreachable => false,
+            }
     }
 
     fn is_assertion(self, session: &Session) -> bool {
@@ -275,6 +289,7 @@ impl Frontier {
             is_check,
             is_assertion: is_check && aim.is_assertion(session),
             is_new_check: is_check && aim.is_in_new_check(session),
+            leads_to_target: aim.leads_to_target(session),
             nearest,
             others,
             places,
@@ -286,13 +301,27 @@ impl Frontier {
         self.fronts.last_mut()
     }
 
+    /// Finds the aims that lead to the open targets.
+    pub(super) fn steer(&mut self, session: &Session) {
+        for front in &mut self.fronts {
+            front.leads_to_target = front.aim.leads_to_target(session);
+        }
+    }
+
+    /// The functions whose calls have missed a branch that leads to a target.
+    pub(super) fn functions_before_targets(&self) -> impl Iterator<Item = CallId> {
+        let leading = self.fronts.iter().filter(|front| front.leads_to_target);
+        leading.filter_map(|front| Some(front.nearest.first()?.miss.call.call))
+    }
+
     /// The most work that a check has had since it came nearer. `None` if no check has a distance.
     pub(super) fn longest_stall(&self) -> Option<u64> {
         self.fronts.iter().filter(|front| front.is_check).map(|front| front.spent).max()
     }
 
-    pub(super) fn has_check(&self) -> bool {
-        self.fronts.iter().any(|front| front.is_check)
+    /// Whether it has a check, or a branch that leads to a target.
+    pub(super) fn has_urgent_aim(&self) -> bool {
+        self.fronts.iter().any(Front::is_urgent)
     }
 
     /// Whether a call has evaluated a new check, and its search is not hopeless.
@@ -310,13 +339,16 @@ impl Frontier {
     ) -> Option<(Aim, Miss)> {
         self.drop_reached(session, examples);
         let weight = |spent: u64| (1 << 36) / (FRESH + spent);
-        let wants_check =
-            rng.random::<bool>() && self.fronts.iter().any(|front| front.is_check && front.spent < HOPELESS);
+        let wants_urgent =
+            rng.random::<bool>() && self.fronts.iter().any(|front| front.is_urgent() && front.spent < HOPELESS);
         let share = |front: &Front| {
-            if front.nearest.is_empty() || wants_check && !front.is_check || only_new_checks && !front.is_new_check {
+            if front.nearest.is_empty() || wants_urgent && !front.is_urgent() || only_new_checks && !front.is_new_check
+            {
                 0
             } else if front.is_check {
                 CHECK_WEIGHT
+            } else if front.leads_to_target {
+                TARGET_WEIGHT
             } else if self.checked_functions.contains(&front.nearest[0].miss.call.call) {
                 SLICE_WEIGHT
             } else {
@@ -387,6 +419,10 @@ fn is_in_own_code(session: &Session, edge: Edge) -> bool {
 }
 
 impl Front {
+    fn is_urgent(&self) -> bool {
+        self.is_check || self.leads_to_target
+    }
+
     /// Keeps a miss if it is the nearest of its part, or as near with a shorter sequence.
     fn add(&mut self, part: u64, distance: U256, rank: usize, miss: impl FnOnce(u64) -> Miss) {
         let Some(known) = self.nearest.iter_mut().find(|known| known.miss.part == part) else {

@@ -49,7 +49,7 @@ impl Context {
             self.successes.add_revert(&entry, executor.observation().blocks.len());
         }
         if can_vary {
-            self.keep_entry(entry.clone());
+            self.corpus.keep(entry.clone());
         }
         session.share(self.index, Shared::Entry(entry));
         self.follow_evictions();

@@ -20,7 +20,6 @@ mod failed_deployment;
 mod feedback;
 mod fingerprint;
 mod frontier;
-mod guidance;
 mod histories;
 mod invariants;
 mod isolation;

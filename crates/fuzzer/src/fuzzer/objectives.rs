@@ -71,7 +71,6 @@ fn is_written(session: &Session, goal: Objective) -> bool {
             (program, pc)
         }
         Objective::ArbitraryWrite { program, pc } => (program, pc),
-        Objective::StorageValue { .. } => return true,
     };
     session.harness.programs.get(program).is_in_source(pc)
 }

@@ -1,7 +1,6 @@
 //! Picks the corpus entry to mutate, the state to start from, and the calls to try.
 
-use super::{budget::TransactionBudget, context::Context, examples::Example};
-use bellwether_evm::evm::Executor;
+use super::{context::Context, examples::Example};
 use bellwether_search::corpus::{Entry, State};
 use bellwether_world::input::{CallbackAction, Transaction};
 use rand::{RngExt, seq::IndexedRandom};
@@ -60,7 +59,7 @@ impl Context {
     /// that run targets come first.
     pub(super) fn any_example(&mut self) -> Option<Example> {
         let rng = &mut self.rng;
-        let preferred = match self.guidance.calls.function(rng).filter(|_| rng.random()) {
+        let preferred = match self.target_calls.function(rng).filter(|_| rng.random()) {
             Some(function) => self.examples.of(function, rng),
             None if rng.random_ratio(2, 3) => {
                 self.examples.any(|function| self.session.harness.is_fuzzed_instance(function.target), rng)
@@ -70,17 +69,8 @@ impl Context {
         preferred.or_else(|| self.examples.any(|_| true, rng))
     }
 
-    /// The next entry to mutate. The schedule chooses it while guidance is on.
-    pub(super) fn next_entry(
-        &mut self,
-        executor: &mut Executor,
-        budget: &mut TransactionBudget<'_>,
-    ) -> Option<Arc<Entry>> {
-        if self.guidance.is_on { self.scheduled(executor, budget) } else { Some(self.pick_entry()) }
-    }
-
     /// The least picked of three random entries. Picking a reverting entry counts as several picks.
-    fn pick_entry(&mut self) -> Arc<Entry> {
+    pub(super) fn pick_entry(&mut self) -> Arc<Entry> {
         let count = self.corpus.entries.len();
         let draws = [(); 3].map(|()| self.rng.random_range(0..count));
         let at = draws.into_iter().min_by_key(|at| self.corpus.picks[*at]).unwrap_or(0);

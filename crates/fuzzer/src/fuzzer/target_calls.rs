@@ -1,7 +1,7 @@
 //! [`TargetCalls`] knows the functions that changed state while they ran targets.
 
-use super::feedback::Facts;
-use crate::target::At;
+use super::feedback::{Facts, Feedback};
+use crate::target::{At, Targets};
 use alloy_primitives::map::HashSet;
 use bellwether_world::input::CallId;
 use rand::{Rng, seq::IteratorRandom};
@@ -15,18 +15,27 @@ pub(super) struct TargetCalls {
 }
 
 impl TargetCalls {
-    pub(super) fn of(targets: Vec<At>) -> Self {
-        Self { targets: targets.into_iter().collect(), functions: BTreeSet::new() }
+    pub(super) fn of(targets: &Targets) -> Self {
+        let guiding = if targets.guide() { targets.open_blocks() } else { Vec::new() };
+        Self { targets: guiding.into_iter().collect(), functions: BTreeSet::new() }
     }
 
-    /// Considers a call that took a new path.
-    pub(super) fn add(&mut self, facts: &Facts<'_>) {
-        if facts.observation().blocks.iter().any(|visit| self.targets.contains(&(visit.program, visit.block))) {
-            self.functions.insert(facts.transaction.call);
-        }
+    pub(super) fn has_targets(&self) -> bool {
+        !self.targets.is_empty()
     }
 
     pub(super) fn function(&self, rng: &mut impl Rng) -> Option<CallId> {
         self.functions.iter().copied().choose(rng)
+    }
+}
+
+impl Feedback for TargetCalls {
+    fn observe(&mut self, facts: &Facts<'_>) {
+        if !self.has_targets() || !facts.novelty.new_path || !facts.novelty.has_written {
+            return;
+        }
+        if facts.observation().blocks.iter().any(|visit| self.targets.contains(&(visit.program, visit.block))) {
+            self.functions.insert(facts.transaction.call);
+        }
     }
 }

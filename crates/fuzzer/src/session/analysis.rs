@@ -1,7 +1,7 @@
 //! A session's lookahead analysis, which follows its open targets.
 
 use super::model::Session;
-use crate::{schedule::Configuration, target::At};
+use crate::target::At;
 use bellwether_analysis::lookahead::Lookahead;
 use bellwether_evm::code::{ProgramId, Stage};
 use bellwether_world::harness::HarnessKind;
@@ -22,8 +22,7 @@ impl Session {
         let mut kept = self.lookahead.lock();
         let version = self.targets.version();
         let (of, lookahead) = kept.get_or_insert_with(|| {
-            let lookahead = Lookahead::new(self.harness.programs.clone(), self.targets.open_blocks()).direct();
-            (version, if self.techniques.lookahead == Configuration::C { lookahead.blind() } else { lookahead })
+            (version, Lookahead::new(self.harness.programs.clone(), self.targets.open_blocks()).coarse())
         });
         if *of != version {
             lookahead.set_targets(self.targets.open_blocks());

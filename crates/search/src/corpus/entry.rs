@@ -7,9 +7,7 @@ use super::{
     state::State,
 };
 use alloy_primitives::U256;
-use bellwether_analysis::lookahead::Ahead;
 use bellwether_world::input::Transaction;
-use parking_lot::Mutex;
 use std::sync::Arc;
 
 /// A transaction that took a new path, with the state that it started from.
@@ -29,8 +27,6 @@ pub struct Entry {
     pub missed: Vec<(Objective, U256)>,
     /// Whether the transaction added coverage.
     pub covers_more: bool,
-    /// The result of lookahead, once computed.
-    pub lookahead: Mutex<Option<LookaheadResult>>,
     /// The memory charge of the entry itself, without its state.
     pub(crate) charge: MemoryCharge,
 }
@@ -51,17 +47,6 @@ impl Entry {
         missed.shrink_to_fit();
         let own = size_of::<Self>() + missed.capacity() * size_of::<(Objective, U256)>();
         let charge = meter.charge(own as u64 + memory::of_transaction(&transaction));
-        Self { state, transaction, path, edges, length, missed, covers_more, lookahead: Mutex::default(), charge }
+        Self { state, transaction, path, edges, length, missed, covers_more, charge }
     }
-}
-
-/// The lookahead from an entry's path, for one version of the targets; all fuzzers of a session share it.
-#[derive(Debug)]
-pub struct LookaheadResult {
-    /// The version of the targets.
-    pub version: u64,
-    /// The lookahead's result.
-    pub ahead: Arc<Ahead>,
-    /// The bytes of the result, charged for as long as it is kept.
-    pub _charge: MemoryCharge,
 }

@@ -21,8 +21,6 @@ pub struct LocalCorpus {
     pub picks: Vec<u32>,
     pub states: Vec<Arc<State>>,
     lengths: HashMap<u64, Vec<u64>>,
-    /// The number of entries that were replaced or dropped.
-    pub departures: u64,
     /// The number of the shared corpus's evictions that were applied here.
     pub evictions: u64,
     /// The range of words that each changed slot has held.
@@ -37,7 +35,6 @@ impl LocalCorpus {
             picks: Vec::new(),
             states: Vec::new(),
             lengths: HashMap::default(),
-            departures: 0,
             evictions: 0,
             ranges: HashMap::default(),
         }
@@ -67,7 +64,6 @@ impl LocalCorpus {
                 known.push(entry.length);
                 self.entries[old] = entry;
                 self.picks[old] = 0;
-                self.departures += 1;
                 return;
             }
         }
@@ -103,7 +99,6 @@ impl LocalCorpus {
 
     /// Keeps only the entries and states whose pointer addresses are in `kept`.
     pub fn retain(&mut self, kept: &HashSet<usize>) {
-        self.departures += 1;
         let is_kept = |at: usize| kept.contains(&at);
         let picks = std::mem::take(&mut self.picks);
         let with_picks = std::mem::take(&mut self.entries).into_iter().zip(picks);

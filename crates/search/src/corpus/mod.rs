@@ -20,7 +20,7 @@ pub mod store;
 
 pub use coverage::{Coverage, ReachedBy, Share};
 pub use entry::Entry;
-pub use entry::{LookaheadResult, PathInfo};
+pub use entry::PathInfo;
 pub use inherited::InheritedCorpus;
 pub use keys::Keys;
 pub use local::LocalCorpus;

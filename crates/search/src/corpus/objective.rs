@@ -2,7 +2,6 @@
 //! [`Coverage`] determines whether an objective is still open, and the search decides how to reach it.
 
 use super::coverage::Coverage;
-use alloy_primitives::{Address, U256};
 use bellwether_evm::{
     code::{ProgramId, Programs},
     evm::{Edge, spread},
@@ -29,15 +28,6 @@ pub enum Objective {
         /// The byte offset of the SSTORE.
         pc: u32,
     },
-    /// Leave a word in a storage slot. No entry misses this objective, so the search never takes it up.
-    StorageValue {
-        /// The account that owns the slot.
-        address: Address,
-        /// The slot.
-        slot: U256,
-        /// The word to leave there.
-        word: U256,
-    },
 }
 
 impl Objective {
@@ -51,7 +41,6 @@ impl Objective {
             Self::Edge(edge) => of_edge(edge),
             Self::EdgeInContext { context, edge } => spread(of_edge(context).rotate_left(1) ^ of_edge(edge)),
             Self::ArbitraryWrite { program, pc } => place(program, pc, 2),
-            Self::StorageValue { slot, word, .. } => spread(slot.as_limbs()[0].rotate_left(1) ^ word.as_limbs()[0]),
         }
     }
 
@@ -61,7 +50,6 @@ impl Objective {
             Self::Edge(Edge { program, pc, taken }) => !coverage.has_edge(program, pc, taken),
             Self::EdgeInContext { context, edge } => !coverage.has_edge_in_context(context, edge),
             Self::ArbitraryWrite { program, pc } => !coverage.has_write_anywhere(program, pc),
-            Self::StorageValue { .. } => true,
         }
     }
 }

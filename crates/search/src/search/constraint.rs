@@ -84,7 +84,6 @@ impl PathConstraint {
                 };
                 (write.branches as usize, relation, operands)
             }
-            Objective::StorageValue { .. } => return None,
         };
         (length <= tuning.max_prefix && length <= branches.len()).then(|| {
             let prefix = branches[..length].to_vec();
@@ -120,7 +119,6 @@ impl PathConstraint {
                 .find(|write| write.branches as usize == length)
                 .map(|write| if self.relation == Relation::NonZero { write.value } else { write.slot })
                 .map(|word| Operands::equal(word, self.operands.right)),
-            Objective::StorageValue { .. } => None,
         }
     }
 
@@ -149,7 +147,6 @@ impl Objective {
                 turns(&observation.branches).any(|turn| (turn.1, turn.2) == (context, edge))
             }
             Self::ArbitraryWrite { program, pc } => proven(observation).any(|write| write == (program, pc)),
-            Self::StorageValue { .. } => false,
         }
     }
 }

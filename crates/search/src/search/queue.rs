@@ -346,7 +346,7 @@ mod tests {
     use rand_chacha::ChaCha8Rng;
 
     fn objective(number: u64) -> Objective {
-        Objective::StorageValue { address: Address::ZERO, slot: U256::from(number), word: U256::ONE }
+        Objective::ArbitraryWrite { program: bellwether_evm::code::ProgramId(0), pc: number as u32 }
     }
 
     /// Coverage of no code: the objectives here are never reached.

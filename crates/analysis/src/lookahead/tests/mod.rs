@@ -1,14 +1,17 @@
-//! Runs small assembly programs on the real EVM, and checks the lookahead analysis of their paths.
+//! Runs small assembly programs on the real EVM, and checks their lookahead analysis.
 
 mod proptests;
 
-use super::*;
+use super::{code::Code, domain::Words, state::AbstractState, *};
 use alloy_json_abi::JsonAbi;
-use alloy_primitives::{Address, Bytes, address};
-use bellwether_evm::evm::{Call, CallTarget, Executor, Moment, Outcome, Snapshot, Status};
+use alloy_primitives::{Address, Bytes, U256, address};
+use bellwether_evm::{
+    code::Stage,
+    evm::{Call, CallTarget, Executor, Moment, Outcome, Snapshot, Status, TraceStep},
+};
 use bellwether_source::compile::{Build, Bytecode, Contract, ContractKind, SourceId, Span};
 use foundry_compilers::artifacts::EvmVersion;
-use revm::bytecode::opcode::OpCode;
+use revm::bytecode::opcode::{self, OpCode};
 use std::collections::BTreeMap;
 
 /// Assembles opcode names, numbers (pushed), `name:` (a JUMPDEST) and `@name` (pushes its offset). `;` starts a
@@ -136,71 +139,21 @@ impl Deployed {
         let position = *self.labels.get(label).unwrap_or_else(|| panic!("no label {label}"));
         (self.runtime, self.programs.get(self.runtime).block_of(position).expect("a block starts there"))
     }
-
-    /// A block's label, or `label+` for an unlabelled block after it.
-    fn name(&self, block: BlockId) -> String {
-        let start = self.programs.get(self.runtime).block(block).start;
-        let before = self.labels.iter().filter(|(_, position)| **position <= start).max_by_key(|(_, at)| **at);
-        match before {
-            Some((label, at)) if *at == start => label.clone(),
-            Some((label, _)) => format!("{label}+"),
-            None if start == 0 => "start".to_owned(),
-            None => "start+".to_owned(),
-        }
-    }
 }
 
 fn words(calldata: &[u64]) -> Vec<u8> {
     calldata.iter().flat_map(|word| U256::from(*word).to_be_bytes::<32>()).collect()
 }
 
-/// The block at which a call's no-target-ahead prefix ends for the label `target`; `-` if the prefix is the whole path.
-fn cut(deployed: &mut Deployed, calldata: &[u64], target: &str) -> String {
-    deployed.call(&words(calldata));
-    let mut lookahead = Lookahead::new(deployed.programs.clone(), [deployed.block(target)]);
-    let ahead = lookahead.analyze(deployed.executor.observation());
-    assert_eq!(lookahead.work().misfits, 0);
-    match ahead.split_points.last() {
-        Some(point) if ahead.is_cut => deployed.name(point.block),
-        _ => "-".to_owned(),
-    }
-}
-
-/// Checks where the no-target-ahead prefix of a call with this calldata ends, for each target.
-fn check(text: &str, calldata: &[u64], expected: &[(&str, &str)]) {
-    let mut deployed = Deployed::assembled(text);
-    let cuts: Vec<(&str, String)> =
-        expected.iter().map(|(target, _)| (*target, cut(&mut deployed, calldata, target))).collect();
-    let expected: Vec<(&str, String)> = expected.iter().map(|(target, cut)| (*target, (*cut).to_owned())).collect();
-    assert_eq!(cuts, expected);
-}
-
 #[test]
-fn builds_share_the_graph_of_equal_code_at_equal_cost() {
+fn builds_share_the_graph_of_equal_code() {
     let [first, again, other] = [41, 41, 42].map(|number| {
         let deployed = Deployed::assembled(&format!("{number} calldataload @a jumpi stop a: stop"));
         let mut lookahead = Lookahead::new(deployed.programs.clone(), []);
         assert!(lookahead.knows_jumps(deployed.runtime));
-        assert_eq!(lookahead.cost(), 3);
-        lookahead.graphs[deployed.runtime.0 as usize].clone().unwrap()
+        lookahead.graphs[&deployed.runtime].clone()
     });
     assert!(Arc::ptr_eq(&first, &again) && !Arc::ptr_eq(&first, &other));
-}
-
-#[test]
-fn interned_words_are_kept_between_paths_until_there_are_too_many() {
-    let mut deployed = Deployed::assembled("0 calldataload @a jumpi stop a: stop");
-    deployed.call(&words(&[1]));
-    let mut lookahead = Lookahead::new(deployed.programs.clone(), [deployed.block("a")]);
-    let first = lookahead.analyze(deployed.executor.observation());
-    let mut unused = (1_u64 << 32..).map(U256::from);
-    for (count, is_kept) in [(MAX_WORDS, true), (MAX_WORDS + 1, false)] {
-        for value in unused.by_ref().take(count - lookahead.words.len()) {
-            lookahead.words.known(value);
-        }
-        assert_eq!(lookahead.analyze(deployed.executor.observation()), first);
-        assert_eq!(lookahead.words.len() >= count, is_kept, "{count} words");
-    }
 }
 
 #[test]
@@ -216,7 +169,7 @@ fn a_shared_function_returns_only_to_its_caller_in_both_graphs() {
     for precision in [Precision::Coarse, Precision::Precise] {
         let graph = graph_cache::graph_of(program, &[], precision, &|| false).unwrap();
         let distances = ["near", "shared", "other"].map(|it| graph.distances(&goal)[deployed.block(it).1.0 as usize]);
-        assert_eq!((graph.is_complete, distances), (true, [2, 1, control_flow::FAR]), "{precision:?}");
+        assert_eq!((graph.is_complete, distances), (true, [2, 1, FAR]), "{precision:?}");
     }
 }
 
@@ -251,8 +204,6 @@ fn earlier_comparisons_constrain_later_branches() {
         five: 0 calldataload 6 eq @bad jumpi stop
         bad: stop";
     unreachable(text, &["bad"]);
-    check(text, &[5], &[("bad", "start"), ("five", "five+")]);
-    check(text, &[4], &[("five", "start+")]);
 }
 
 #[test]
@@ -281,7 +232,7 @@ fn a_copy_on_the_stack_is_refined_too() {
 }
 
 #[test]
-fn the_prefix_ends_once_no_target_is_reachable() {
+fn a_loop_leaves_its_exit_condition_known() {
     // ret = 256; if (y even) ret = 257; z %= ret; while (ret != z) z++; if (ret != z) never; if (z > 257) bad   (fig. 2)
     let text = "
         0x100
@@ -294,8 +245,6 @@ fn the_prefix_ends_once_no_target_is_reachable() {
         never: stop
         bad: stop";
     unreachable(text, &["never"]);
-    check(text, &[0, 7], &[("bad", "start+"), ("never", "start")]);
-    check(text, &[1, 7], &[("bad", "odd"), ("never", "start")]);
 }
 
 #[test]
@@ -310,7 +259,6 @@ fn an_internal_function_returns_to_each_of_its_callers() {
         bad1: stop
         bad2: stop";
     unreachable(text, &["bad1", "bad2"]);
-    check(text, &[0], &[("back2", "start+"), ("second", "start+"), ("double", "back1"), ("back1", "back1+")]);
 }
 
 #[test]
@@ -322,8 +270,6 @@ fn a_loop_with_constant_bounds_ends() {
         done: 3 sub @bad jumpi stop
         bad: stop";
     unreachable(text, &["bad"]);
-    // The loop is unreachable once it is left.
-    check(text, &[], &[("loop", "done"), ("done", "done+"), ("bad", "start")]);
 }
 
 #[test]
@@ -382,23 +328,25 @@ fn a_call_to_an_unknown_address_may_reenter() {
         7 sload 1 sub @changed jumpi
         stop
         changed: stop";
-    check(text, &[9], &[("changed", "start+")]);
+    unreachable(text, &[]);
 }
 
 #[test]
-fn direct_mode_ignores_reentrancy() {
+fn distances_ignore_reentrancy() {
     let deployed = Deployed::assembled(
         "0 calldataload @other jumpi
         pays: 0 0 0 0 0 32 calldataload gas call stop
         other: 32 calldataload @target jumpi stop
         target: stop",
     );
-    let distances = |mut lookahead: Lookahead| {
+    let mut lookahead = Lookahead::new(deployed.programs.clone(), [deployed.block("target")]);
+    let distances = |lookahead: &mut Lookahead| {
         ["pays", "other"].map(|label| lookahead.blocks_to_target(deployed.runtime, deployed.block(label).1))
     };
-    let lookahead = || Lookahead::new(deployed.programs.clone(), [deployed.block("target")]);
-    assert_eq!(distances(lookahead()), [Some(0), Some(1)]);
-    assert_eq!(distances(lookahead().direct()), [None, Some(1)]);
+    assert_eq!(distances(&mut lookahead), [None, Some(1)]);
+    // Only an external call leads to the targets of other programs.
+    lookahead.set_targets([]);
+    assert_eq!(distances(&mut lookahead), [Some(FAR), None]);
 }
 
 #[test]
@@ -433,53 +381,6 @@ fn a_precompile_does_not_reenter() {
         target: stop
         bad: stop";
     unreachable(text, &["bad"]);
-    check(text, &[0], &[("target", "start+"), ("on", "on+")]);
-}
-
-#[test]
-fn a_transfer_reaches_only_the_receive_path() {
-    let text = "
-        calldatasize @function jumpi
-        receive: stop
-        function: 0 calldataload @pay jumpi
-        target: stop
-        pay: 0 0 0 0
-        32 calldataload dup1 iszero 2300 mul          ; value, gas
-        64 calldataload swap1 call pop stop";
-    check(text, &[1, 0, 9], &[("target", "pay"), ("receive", "-")]);
-}
-
-#[test]
-fn a_self_call_resumes_in_the_caller() {
-    // f(0): this.f(1), then `after`; f(1): `inner`
-    let text = "
-        0 calldataload @inner jumpi
-        1 0 mstore
-        0 0 0x20 0 0 address gas call pop
-        32 calldataload @after jumpi
-        rest: stop
-        after: stop
-        inner: 32 calldataload @never jumpi stop
-        never: stop";
-    let mut deployed = Deployed::assembled(text);
-    // While the inner frame runs, `after` is still reachable in the outer frame.
-    assert_eq!(cut(&mut deployed, &[0], "after"), "rest");
-    assert_eq!(cut(&mut deployed, &[0], "never"), "inner+");
-    assert_eq!(cut(&mut deployed, &[1], "after"), "inner");
-}
-
-#[test]
-fn a_failed_call_leaves_storage_unchanged() {
-    let text = "
-        1 7 sstore
-        0 calldataload @inner jumpi
-        1 0 mstore
-        0 0 0x20 0 0 address gas call @bad jumpi
-        failed: 7 sload 1 sub @worse jumpi stop
-        inner: 0 0 revert
-        bad: stop
-        worse: stop";
-    check(text, &[0], &[("worse", "failed")]);
 }
 
 #[test]
@@ -498,7 +399,6 @@ fn constant_function_pointers_are_resolved() {
         two: stop
         three: stop";
     unreachable(text, &["three"]);
-    check(text, &[1], &[("two", "call"), ("one", "-")]);
 }
 
 #[test]
@@ -514,10 +414,6 @@ fn an_unresolved_jump_may_reach_any_block() {
         one: stop
         two: stop";
     unreachable(text, &[]);
-    let mut deployed = Deployed::assembled(text);
-    let one = u64::from(deployed.labels["one"]);
-    // The jump's actual target is part of the path.
-    assert_eq!(cut(&mut deployed, &[one], "two"), "one");
 }
 
 #[test]
@@ -537,48 +433,7 @@ fn creation_code_is_analysed_too() {
     let creation = deployed.programs.id(bellwether_source::compile::ContractId(0), Stage::Creation);
     let mut lookahead = Lookahead::new(deployed.programs.clone(), [deployed.block("a")]);
     assert!(lookahead.knows_jumps(creation));
-    assert!(!lookahead.can_reach(creation));
-    assert!(lookahead.can_reach(deployed.runtime));
-}
-
-#[test]
-fn without_targets_nothing_is_ahead() {
-    let mut deployed = Deployed::assembled("0 calldataload @a jumpi stop a: stop");
-    deployed.call(&[]);
-    let mut lookahead = Lookahead::new(deployed.programs.clone(), []);
-    let ahead = lookahead.analyze(deployed.executor.observation());
-    assert!(ahead.is_cut);
-    assert_eq!(ahead.split_points.len(), 1);
-    assert!(!lookahead.can_reach(deployed.runtime));
-}
-
-#[test]
-fn paths_with_equal_prefixes_share_an_id() {
-    // if (x) { while (y--) {} } else target
-    let text = "
-        0 calldataload @long jumpi
-        target: stop
-        long: 32 calldataload
-        loop: dup1 iszero @done jumpi 1 swap1 sub @loop jump
-        done: stop";
-    let mut deployed = Deployed::assembled(text);
-    let mut lookahead = Lookahead::new(deployed.programs.clone(), [deployed.block("target")]);
-    let mut ahead = |calldata: &[u64]| {
-        deployed.call(&words(calldata));
-        lookahead.analyze(deployed.executor.observation())
-    };
-    let (once, often, other) = (ahead(&[1, 1]), ahead(&[1, 50]), ahead(&[0, 50]));
-    assert_eq!(once, often);
-    assert_ne!(once.id, other.id);
-    let work = lookahead.work();
-    assert_eq!((work.paths, work.misfits), (3, 0));
-
-    // Cached results survive a change of targets.
-    let loop_block = deployed.block("loop");
-    lookahead.set_targets([loop_block]);
-    deployed.call(&words(&[1, 50]));
-    let ahead = lookahead.analyze(deployed.executor.observation());
-    assert_eq!(ahead.split_points.last().map(|point| point.block), Some(deployed.block("done").1));
+    assert_eq!(lookahead.blocks_to_target(creation, BlockId(0)), None);
 }
 
 #[test]

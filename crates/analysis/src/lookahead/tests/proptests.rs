@@ -180,22 +180,6 @@ fn write(blocks: &[(Vec<Piece>, End)]) -> String {
     text
 }
 
-/// Fails if the path is cut before it enters a target.
-fn is_sound(lookahead: &mut Lookahead, observation: &Observation, targets: &[(ProgramId, BlockId)]) {
-    lookahead.set_targets(targets.iter().copied());
-    let ahead = lookahead.analyze(observation);
-    assert_eq!(lookahead.work().misfits, 0);
-    if !ahead.is_cut {
-        return;
-    }
-    let last = ahead.split_points.last().expect("a path is cut at a split point");
-    let entered = observation.entered();
-    let cut = entered.iter().position(|block| *block == (last.program, last.block)).expect("it was entered");
-    for block in &entered[cut..] {
-        assert!(!targets.contains(block), "{block:?} was entered behind {last:?}");
-    }
-}
-
 proptest! {
     #![proptest_config(ProptestConfig { cases: 24, max_shrink_iters: 2_000, ..ProptestConfig::default() })]
 
@@ -203,28 +187,22 @@ proptest! {
     fn executed_blocks_are_never_declared_unreachable(
         blocks in program(),
         inputs in prop::collection::vec((prop_oneof![0_u64..6, Just(0x20)], prop_oneof![0_u64..6, 0_u64..300]), 1..5),
-        picks: [prop::sample::Index; 4],
     ) {
         let text = write(&blocks);
         let mut deployed = Deployed::assembled(&text);
         let mut lookahead = Lookahead::new(deployed.programs.clone(), []);
-let coarse = graph_cache::graph_of(deployed.programs.get(deployed.runtime), &[], Precision::Coarse, &|| false).unwrap();
+        let program = deployed.programs.get(deployed.runtime);
+        let coarse = graph_cache::graph_of(program, &[], Precision::Coarse, &|| false).unwrap();
         let rich = U256::from(1_000_000);
         for (a, b) in inputs {
             deployed.state = deployed.state.with_balance(deployed.address, rich);
             deployed.call(&words(&[a, b]));
             let state = deployed.executor.commit();
             prop_assert!(state.balance(deployed.address) == rich || lookahead.may_send_ether(deployed.runtime));
-            let observation = deployed.executor.observation();
-            let entered = observation.entered();
-            for (program, block) in &entered {
-                prop_assert!(lookahead.is_reachable(*program, *block));
-prop_assert!(*program != deployed.runtime || coarse.entry.contains(*block) || !coarse.is_complete);
-}
-            for pick in &picks {
-                is_sound(&mut lookahead, observation, &[entered[pick.index(entered.len())]]);
+            for (program, block) in deployed.executor.observation().entered() {
+                prop_assert!(lookahead.is_reachable(program, block));
+                prop_assert!(program != deployed.runtime || coarse.entry.contains(block) || !coarse.is_complete);
             }
-            is_sound(&mut lookahead, observation, &entered[entered.len() / 2..]);
             deployed.state = state;
         }
     }
@@ -254,8 +232,8 @@ proptest! {
         text += &format!("{} 0x80 mstore 0x20 0x80 return", name(byte));
         let mut deployed = Deployed::assembled(&text);
         let outcome = deployed.call(&data);
-        let mut lookahead = Lookahead::new(deployed.programs.clone(), []);
-        let (code, words) = lookahead.code(deployed.runtime);
+        let words = &mut Words::default();
+        let code = &Code::new(deployed.programs.get(deployed.runtime).clone(), &[], words);
         let mut state = AbstractState::entry(words);
         let left = step::run(code, words, &mut state, BlockId(0), 0);
         prop_assert_eq!(left, step::Departure::End);

@@ -15,12 +15,11 @@ impl Stage for MutateLast {
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let mut entry = None;
+        let entry = cx.pick_entry();
         for _ in 0..cx.tuning.mutations_per_entry {
-            if cx.guidance.is_on || entry.is_none() {
-                entry = cx.next_entry(executor, budget);
+            if budget.is_spent() {
+                return;
             }
-            let Some(entry) = entry.clone().filter(|_| !budget.is_spent()) else { return };
             if cx.session.harness.calls.property(entry.transaction.call).is_some_and(|kind| !kind.is_drawn()) {
                 // This property has no arguments to mutate: its result depends on the earlier calls.
                 let mut chain = Chain::new(cx, executor, budget, entry.state.clone());

@@ -34,7 +34,7 @@ const STALLED: u64 = 16_000;
 
 #[derive(Default)]
 pub(super) struct Reach {
-    has_check: bool,
+    has_urgent_aim: bool,
 }
 
 impl Stage for Reach {
@@ -47,7 +47,7 @@ impl Stage for Reach {
             return Claim::Share(shares::NEW_CHECK);
         }
         let has_calls = !cx.examples.is_empty() || cx.session.harness.calls.state_changing().is_empty();
-        let share = if self.has_check { shares::REACH_CHECK } else { shares::REACH_BRANCH };
+        let share = if self.has_urgent_aim { shares::REACH_CHECK } else { shares::REACH_BRANCH };
         Claim::Share(share).when(cx.clock >= START && has_calls)
     }
 
@@ -59,7 +59,7 @@ impl Stage for Reach {
         } else {
             approach_next_aim(cx, executor, budget);
         }
-        self.has_check = cx.frontier.has_check() || !cx.evaluations.is_empty();
+        self.has_urgent_aim = cx.frontier.has_urgent_aim() || !cx.evaluations.is_empty();
     }
 }
 

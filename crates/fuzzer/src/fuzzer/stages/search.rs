@@ -6,10 +6,7 @@ use super::{
     shares::{self, Claim},
     stage::Stage,
 };
-use crate::{
-    fuzzer::{budget::TransactionBudget, chain::Chain, context::Context, cost::gas_of},
-    schedule::Configuration,
-};
+use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context, cost::gas_of};
 use alloy_primitives::U256;
 use bellwether_evm::evm::{Executor, Observation, Preimage, SlotAccess, Snapshot};
 use bellwether_fork::fork::reads::{self, OnMiss};
@@ -99,7 +96,7 @@ impl Stage for JustMissed {
 }
 
 fn are_proofs_due(Context { session, .. }: &Context) -> bool {
-    session.techniques.lookahead != Configuration::A
+    session.techniques.lookahead
         && session.shared.unreachable().is_none()
         && session.are_proofs_due()
         && !session.defers_analysis()

@@ -19,7 +19,8 @@ impl Stage for Splice {
             for _ in 0..chain.cx.rng.random_range(1..=chain.cx.tuning.max_walk) {
                 chain.append_example();
             }
-        } else if let Some(entry) = cx.next_entry(executor, budget) {
+        } else {
+            let entry = cx.pick_entry();
             let mut chain = Chain::new(cx, executor, budget, entry.state.clone());
             if chain.cx.rng.random_ratio(1, 3) {
                 // Crossover (sFuzz, Algorithm 1).

@@ -14,6 +14,7 @@ use bellwether_world::{
     world::repair::{Blocked, Goal, Guesses, Path, Place, Runner, with_instance},
 };
 use rand::{RngExt, seq::IndexedMutRandom};
+use std::collections::BTreeSet;
 
 /// The nesting of the writers before a function's first success. Heuristic.
 const DEPTH: u32 = 3;
@@ -25,6 +26,8 @@ const TURN: u64 = 8;
 const PATIENCE: u64 = 256;
 /// The most repairs of the world for one check. Heuristic.
 const MAX_REPAIRS: u32 = 8;
+/// How much more a function gets if it leads to a target. Heuristic.
+const BEFORE_TARGET: u64 = 16;
 /// The transactions that other stages get first. Heuristic.
 const START: u64 = 64;
 
@@ -36,6 +39,7 @@ pub(super) struct Unblock {
 struct BlockedFunction {
     call: CallId,
     importance: u64,
+    leads_to_target: bool,
     /// The transactions since a call last got further.
     spent: u64,
     /// How far its furthest call had got at the last repair of the world, and the repairs since it got there.
@@ -58,7 +62,7 @@ impl Unblock {
                 (false, true) => 4,
                 (false, false) => 1,
             };
-            blocked.push(BlockedFunction { call, importance, spent: 0, repairs: (0, 0) });
+            blocked.push(BlockedFunction { call, importance, leads_to_target: false, spent: 0, repairs: (0, 0) });
         }
         Self { blocked }
     }
@@ -81,6 +85,10 @@ impl Stage for Unblock {
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        let leading = BTreeSet::from_iter(cx.frontier.functions_before_targets());
+        for function in &mut self.blocked {
+            function.leads_to_target = leading.contains(&function.call);
+        }
         let Ok(function) = self.blocked.choose_weighted_mut(&mut cx.rng, BlockedFunction::weight) else { return };
         let progress = cx.successes.progress(function.call);
         let left = budget.left();
@@ -111,7 +119,8 @@ impl Stage for Unblock {
 impl BlockedFunction {
     /// Its share, in thousandths.
     fn weight(&self) -> u64 {
-        1 + 32 * self.importance * PATIENCE / (PATIENCE + self.spent)
+        let factor = if self.leads_to_target { BEFORE_TARGET } else { 1 };
+        1 + 32 * factor * self.importance * PATIENCE / (PATIENCE + self.spent)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Suffix checking: the blocks that any path can reach from a point with a given state (paper, §4.3). It is a forward fixpoint
+//! Finds the blocks that any path can reach from the entry of a program. It is a forward fixpoint
 //! over the bytecode with one state for each block and each combination of jump destinations on the stack, so that an internal
 //! function returns to where it was called from, however many callers it has.
 
@@ -15,45 +15,19 @@ use bellwether_evm::code::BlockId;
 use revm::bytecode::opcode;
 use std::collections::BTreeSet;
 
-/// The bounds of one analysis.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct AnalysisLimits {
-    /// The most calling contexts per block. Recursion needs one per depth.
-    contexts: u32,
-    /// The most block states visited.
-    pub(super) visits: u32,
-}
-
-/// The bounds for the control-flow graph of a program, which is made once. Heuristic.
-pub(super) const GRAPH: AnalysisLimits = AnalysisLimits { contexts: 512, visits: 32_768 };
-/// The bounds for one point of a path. Heuristic.
-pub(super) const POINT: AnalysisLimits = AnalysisLimits { contexts: 256, visits: 1_024 };
-
+/// The most calling contexts of a block. Recursion needs one per depth. Heuristic.
+const MAX_CONTEXTS: u32 = 512;
+/// The most block states that are visited. Heuristic.
+const MAX_VISITS: u32 = 32_768;
 /// How often one return address may occur on the stack before the analysis gives up on the recursion. Heuristic.
 const MAX_RECURSION: usize = 12;
 /// The number of joins after which a state is widened to its stack constants. Heuristic.
 const MAX_JOINS: u32 = 12;
-/// The number of visits prioritised by distance to the goal. Later visits use reverse postorder, which revisits blocks
-/// less often. Heuristic.
-const MAX_GUIDED: u32 = 256;
-
-/// The order and limits of block visits.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct VisitOrder<'a> {
-    /// The distance of each block from the goal.
-    pub(super) distance: Option<&'a [u32]>,
-    /// The position of each block in an order in which predecessors come first.
-    pub(super) place: Option<&'a [u32]>,
-    /// The bounds.
-    pub(super) limits: AnalysisLimits,
-}
 
 /// A block with the state in which it is entered.
 #[derive(Debug)]
 pub(super) struct GraphNode {
     pub(super) block: BlockId,
-    /// The index of the first instruction to be run.
-    from: u32,
     state: AbstractState,
     joins: u32,
     /// Its successors.
@@ -66,13 +40,12 @@ pub(super) struct GraphNode {
 #[derive(Debug, PartialEq, Eq, Hash)]
 struct StateKey {
     block: u32,
-    from: u32,
     height: u32,
     /// Jump destinations on the stack, with their heights.
     destinations: Vec<(u32, Word)>,
 }
 
-/// An analysis from one point.
+/// The analysis of one program.
 #[derive(Debug)]
 pub(super) struct ForwardAnalysis<'a> {
     code: &'a Code,
@@ -83,22 +56,11 @@ pub(super) struct ForwardAnalysis<'a> {
     queue: BTreeSet<(u32, u32)>,
     /// The blocks and exits that were reached.
     pub(super) reach: Reach,
-    /// The number of states that were visited.
-    pub(super) visits: u32,
-    guided: bool,
-    order: VisitOrder<'a>,
 }
 
 impl<'a> ForwardAnalysis<'a> {
-    /// An analysis from the instruction at index `from` of a block.
-    pub(super) fn new(
-        code: &'a Code,
-        words: &'a mut Words,
-        block: BlockId,
-        from: u32,
-        state: &AbstractState,
-        order: VisitOrder<'a>,
-    ) -> Self {
+    pub(super) fn new(code: &'a Code, words: &'a mut Words) -> Self {
+        let state = AbstractState::entry(words);
         let reach = Reach::nothing(code.program.blocks.len());
         let mut search = Self {
             code,
@@ -108,43 +70,31 @@ impl<'a> ForwardAnalysis<'a> {
             contexts: HashMap::default(),
             queue: BTreeSet::new(),
             reach,
-            visits: 0,
-            guided: order.distance.is_some(),
-            order,
         };
-        search.flow(block, from, state);
+        search.flow(BlockId(0), &state);
         search
     }
 
-    /// Runs to a fixpoint, or until it meets `goal`. Returns whether the result is complete.
-    pub(super) fn run(&mut self, goal: Option<&Reach>) -> bool {
-        self.run_until(|reach| goal.is_some_and(|goal| reach.meets(goal)))
-    }
-
-    /// Runs to a fixpoint, or until `ends` holds. Returns whether the result is complete.
-    pub(super) fn run_until(&mut self, ends: impl Fn(&Reach) -> bool) -> bool {
-        while !ends(&self.reach) {
+    /// Runs to a fixpoint. Returns false if `stop` ended that.
+    pub(super) fn run(&mut self, stop: &dyn Fn() -> bool) -> bool {
+        for _ in 0..MAX_VISITS {
             let Some((_, node)) = self.queue.pop_first() else { return true };
-            self.visits += 1;
-            if self.visits > self.order.limits.visits {
-                self.reach.add_beyond(Beyond::Anything);
-                return true;
-            }
-            if self.guided && self.visits > MAX_GUIDED {
-                self.guided = false;
-                let queued: Vec<u32> = self.queue.iter().map(|(_, node)| *node).collect();
-                self.queue = queued.into_iter().map(|node| (self.priority(node), node)).collect();
+            if stop() {
+                return false;
             }
             self.visit(node);
         }
-        self.queue.is_empty()
+        if !self.queue.is_empty() {
+            self.reach.add_beyond(Beyond::Anything);
+        }
+        true
     }
 
     fn visit(&mut self, node: u32) {
-        let GraphNode { block, from, ref state, .. } = self.nodes[node as usize];
+        let GraphNode { block, ref state, .. } = self.nodes[node as usize];
         let mut state = state.clone();
         let mut beyond = Reach::nothing(0);
-        let mut from = from;
+        let mut from = self.code.program.block(block).instructions.start;
         let leaving = loop {
             match run(self.code, self.words, &mut state, block, from) {
                 Departure::Call(index) => {
@@ -155,7 +105,7 @@ impl<'a> ForwardAnalysis<'a> {
                     if byte != opcode::STATICCALL {
                         beyond.add_beyond(Beyond::Tokens);
                     }
-                    match call(self.words, &mut state, byte, None) {
+                    match call(self.words, &mut state, byte) {
                         Some(callee) => beyond.add_call(callee),
                         None => break Departure::End,
                     }
@@ -209,8 +159,7 @@ impl<'a> ForwardAnalysis<'a> {
         match landing {
             Landing::Block(block) => {
                 self.reach.add(block);
-                let from = self.code.program.block(block).instructions.start;
-                let node = self.flow(block, from, state);
+                let node = self.flow(block, state);
                 if node.is_none() {
                     beyond.add_beyond(Beyond::Anything);
                 }
@@ -225,7 +174,7 @@ impl<'a> ForwardAnalysis<'a> {
     }
 
     /// Propagates a state into a block. `None` if the block has too many calling contexts.
-    fn flow(&mut self, block: BlockId, from: u32, state: &AbstractState) -> Option<u32> {
+    fn flow(&mut self, block: BlockId, state: &AbstractState) -> Option<u32> {
         let state = state.canonical(self.words);
         let destinations: Vec<(u32, Word)> = (0_u32..)
             .zip(&state.stack)
@@ -235,7 +184,7 @@ impl<'a> ForwardAnalysis<'a> {
         if is_recursion(&destinations) {
             return None;
         }
-        let context = StateKey { block: block.0, from, height: state.stack.len() as u32, destinations };
+        let context = StateKey { block: block.0, height: state.stack.len() as u32, destinations };
         if let Some(&node) = self.index.get(&context) {
             let known = &mut self.nodes[node as usize];
             if known.state == state {
@@ -245,32 +194,21 @@ impl<'a> ForwardAnalysis<'a> {
             if joined != known.state {
                 known.joins += 1;
                 known.state = if known.joins > MAX_JOINS { joined.coarse(self.words) } else { joined };
-                let priority = self.priority(node);
-                self.queue.insert((priority, node));
+                self.queue.insert((block.0, node));
             }
             return Some(node);
         }
         let contexts = self.contexts.entry(block.0).or_default();
         *contexts += 1;
-        if *contexts > self.order.limits.contexts {
+        if *contexts > MAX_CONTEXTS {
             return None;
         }
         let node = self.nodes.len() as u32;
         let beyond = Reach::nothing(0);
-        self.nodes.push(GraphNode { block, from, state, joins: 0, next: Vec::new(), beyond });
+        self.nodes.push(GraphNode { block, state, joins: 0, next: Vec::new(), beyond });
         self.index.insert(context, node);
-        let priority = self.priority(node);
-        self.queue.insert((priority, node));
+        self.queue.insert((block.0, node));
         Some(node)
-    }
-
-    fn priority(&self, node: u32) -> u32 {
-        let block = self.nodes[node as usize].block.0 as usize;
-        match (self.order.distance, self.order.place) {
-            (Some(distance), _) if self.guided => distance[block],
-            (_, Some(place)) => place[block],
-            _ => block as u32,
-        }
     }
 }
 
