@@ -413,3 +413,38 @@ fn a_process_over_its_memory_limit_loses_no_finding_and_no_stored_entry() {
     assert_eq!((stored(), process.campaign.findings().len()), (before, 1));
     process.end();
 }
+
+#[test]
+fn a_session_that_is_put_away_keeps_its_finding_and_its_corpus() {
+    let source = "contract Tally {
+        mapping(uint => uint) slots; uint filled;
+        function fill(uint8 many) external { for (uint i; i < 100 + uint(many); i++) slots[filled++] = i + 1; }
+        function check(uint8 x) external view { assert(filled < 1000 || x != 42); }
+    }";
+    let (mut sandbox, folder, pool) = (Sandbox::single(source), TempDir::new().unwrap(), Pool::new(false));
+    let (store, (send, events)) = (archive(folder.path()), Events::channel());
+    let options =
+        Options { workers: 1, seed: 1, executions: Some(3_000), archive: store.clone(), ..Options::default() };
+    let campaign = Campaign::start_in(&pool, options, Arc::new(move |event| drop(send.send(event)))).unwrap();
+    campaign.rebase(&sandbox.build(), &config(), 1);
+    let process = Process { campaign, events };
+    process.spend();
+    let kept = || {
+        store.as_ref().unwrap().flush();
+        let progress = &process.campaign.progress()[0];
+        (files(folder.path(), "corpus"), files(folder.path(), "findings"), progress.branches)
+    };
+    let memory = || process.campaign.progress()[0].memory;
+    let (before, memory_before) = (kept(), memory());
+
+    pool.put_away_cold_sessions();
+    assert!(memory() < memory_before / 2, "{} of {memory_before}", memory());
+    assert_eq!(kept(), before);
+
+    // The next build gets the finding, and each entry with new coverage.
+    sandbox.write("A.sol", &self::source(&source.replace("i + 1", "i + 2")));
+    process.campaign.rebase(&sandbox.build(), &config(), 2);
+    assert_eq!(process.campaign.findings().len(), 1);
+    assert!(process.campaign.progress()[0].awaiting_rerun >= before.0.len());
+    process.end();
+}

@@ -1,5 +1,5 @@
-//! [`MemoryWatch`] keeps the server within the `memory` setting. It measures the process, and the pool gives the corpora what is
-//! left.
+//! [`MemoryWatch`] keeps the server within the `memory` setting. It measures the process, has cold sessions put away, and the pool
+//! gives the corpora what is left.
 
 use bellwether_campaign::{MemoryUse, Pool};
 use std::time::{Duration, Instant};
@@ -17,24 +17,31 @@ pub(super) fn return_free_pages_at_once() {
 pub(super) struct MemoryWatch {
     measured_at: Option<Instant>,
     was_at_rest: bool,
+    is_tight: bool,
     /// The limit that the user was last told is too small.
     refused: Option<u64>,
     warning: Option<String>,
 }
 
 impl MemoryWatch {
-    /// Measures the process, if that is due. A compilation takes more memory for a moment, so only a server at rest warns.
-    pub(super) fn poll(&mut self, pool: &Pool, is_at_rest: bool, now: Instant) {
+    /// Measures the process, if that is due, and returns whether memory is tight. A compilation takes more memory for a moment, so
+    /// only a server at rest warns.
+    pub(super) fn poll(&mut self, pool: &Pool, is_at_rest: bool, now: Instant) -> bool {
         let has_changed = std::mem::replace(&mut self.was_at_rest, is_at_rest) != is_at_rest;
         if !has_changed && self.measured_at.is_some_and(|at| now < at + INTERVAL) {
-            return;
+            return false;
         }
         self.measured_at = Some(now);
-        let Some(process) = memory_stats::memory_stats() else { return };
+        if self.is_tight || has_changed && is_at_rest {
+            pool.put_away_cold_sessions();
+        }
+        let Some(process) = memory_stats::memory_stats() else { return false };
         let used = pool.fit_into_process(process.physical_mem as u64);
         if is_at_rest {
             self.check(used);
         }
+        self.is_tight = used.is_tight();
+        self.is_tight
     }
 
     fn check(&mut self, used: MemoryUse) {

@@ -478,6 +478,11 @@ impl FuzzedProject {
         }
     }
 
+    /// Frees the memory that only makes an undo faster.
+    pub(super) fn drop_previous_build(&self) {
+        self.campaign.iter().for_each(|campaign| campaign.drop_retired());
+    }
+
     /// Whether fuzzing waits for a request.
     pub(super) fn waits_to_be_asked(&self) -> bool {
         self.config().and_then(|config| config.run) == Some(Run::Manual) && !self.asked

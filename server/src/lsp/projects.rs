@@ -328,7 +328,9 @@ impl Projects {
             }
         }
         let is_at_rest = self.work().is_none() && !self.iter().any(FuzzedProject::is_active);
-        self.memory.poll(&self.pool, is_at_rest, now);
+        if self.memory.poll(&self.pool, is_at_rest, now) {
+            self.iter().for_each(FuzzedProject::drop_previous_build);
+        }
         measured
     }
 

@@ -444,6 +444,12 @@ impl Campaign {
         retired.values().for_each(|session| session.make_room());
     }
 
+    /// Drops the sessions that are kept for an undo, and with them the previous build.
+    pub fn drop_retired(&self) {
+        let retired = std::mem::take(&mut *self.retired.lock());
+        drop(retired);
+    }
+
     /// A number that grows whenever a target is reached or proved unreachable, within one build.
     pub fn targets_version(&self) -> u64 {
         self.sessions().values().map(|session| session.targets.version()).sum()

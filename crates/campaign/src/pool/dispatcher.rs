@@ -3,6 +3,7 @@
 //! sessions.
 
 use super::{
+    focus::Rank,
     foreground::{Foreground, ThreadPriority},
     lanes::{Grant, Lane, PerLane, Phase, Scheduler},
     membership::{MemberId, Membership},
@@ -241,6 +242,23 @@ impl Dispatcher {
         drop(state);
         self.make_room(over);
         used
+    }
+
+    /// Puts away the sessions that neither are in the open file nor search an edit.
+    pub(super) fn put_away_cold(&self) {
+        let mut sessions = Vec::new();
+        let mut members = Vec::new();
+        for (id, member) in &mut self.lock().members {
+            let alive = member.sessions.iter().filter_map(Weak::upgrade);
+            sessions.extend(alive.map(|session| (member.waiting.focus.of(&session), session)));
+            members.push(*id);
+        }
+        for (rank, session) in sessions {
+            if rank != Rank::OpenFile && !session.is_searching_edit() {
+                session.put_away();
+            }
+        }
+        members.into_iter().for_each(|member| self.follow_evictions(member));
     }
 
     fn make_room(&self, over: Vec<(MemberId, Arc<Session>)>) {

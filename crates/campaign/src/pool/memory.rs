@@ -16,6 +16,11 @@ pub struct MemoryUse {
 }
 
 impl MemoryUse {
+    /// Whether the rest of the process leaves the corpora only their least part.
+    pub fn is_tight(self) -> bool {
+        self.limit > 0 && self.room() == self.limit / LEAST_PART
+    }
+
     /// The bytes that all corpora may take.
     pub(super) fn room(self) -> u64 {
         self.limit.saturating_sub(self.overhead).max(self.limit / LEAST_PART)

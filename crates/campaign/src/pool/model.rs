@@ -43,6 +43,11 @@ impl Pool {
         self.dispatcher.fit_into_process(resident)
     }
 
+    /// Frees the memory that sessions far from the user's work can do without. They lose no finding and no coverage.
+    pub fn put_away_cold_sessions(&self) {
+        self.dispatcher.put_away_cold();
+    }
+
     /// Sets the number of threads that a campaign asks for, and starts those that are missing.
     ///
     /// # Errors

@@ -5,6 +5,7 @@ pub(super) mod code_swap;
 mod forked;
 
 use super::{
+    account_code,
     account_state::AccountState,
     cheatcode_state::{
         CHEATCODE_ADDRESS, CONSOLE_ADDRESS, CREATE2_FACTORY, CREATE2_FACTORY_CODE, CheatState, DEFAULT_SENDER,
@@ -492,6 +493,7 @@ impl Snapshot {
             account.info = change.info;
             if change.status.contains(revm::state::AccountStatus::Created) {
                 (account.storage, account.is_forked) = (SharedMap::default(), false);
+                account.info.code = account.info.code.map(|code| account_code::shared(account.info.code_hash, code));
                 new.push(address);
             }
             for (key, slot) in change.storage.iter().filter(|(_, slot)| slot.present_value != slot.original_value) {

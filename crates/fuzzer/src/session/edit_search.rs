@@ -19,6 +19,8 @@ const INFERRED: u64 = 2;
 const SHALLOW: u64 = 4;
 /// The work in which a world has to evaluate a new check, or else is behind. Heuristic.
 const TRIAL: u64 = SECOND / 8;
+/// The later builds that states are passed on to, if no fuzzer takes them over. They hold their build in memory. Heuristic.
+const HANDOVER_BUILDS: u64 = 4;
 
 impl Session {
     /// Whether its search counts for an edit that has not had its share. A test without call sequences only needs its runs.
@@ -88,12 +90,18 @@ impl Session {
         if kept.has_wrong_state {
             return None;
         }
-        if kept.handover.is_some() {
-            return kept.handover.clone();
+        if let Some(earlier) = kept.handover.as_ref().filter(|it| self.generation <= it.generation + HANDOVER_BUILDS) {
+            return Some(earlier.clone());
         }
         let experience = kept.experience.clone()?;
         let function_code = kept.function_code.clone();
-        Some(Arc::new(Handover { harness: self.harness.clone(), experience, function_code, corpus }))
+        Some(Arc::new(Handover {
+            harness: self.harness.clone(),
+            generation: self.generation,
+            experience,
+            function_code,
+            corpus,
+        }))
     }
 
     /// Whether the edit is in the code of its own contract, and not only in a dependency.

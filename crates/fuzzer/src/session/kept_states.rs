@@ -46,6 +46,7 @@ pub(crate) struct Experience {
 #[derive(Debug)]
 pub(crate) struct Handover {
     pub(crate) harness: Arc<Harness>,
+    pub(crate) generation: u64,
     pub(crate) experience: Arc<Experience>,
     pub(crate) function_code: BTreeMap<CallId, BlockSet>,
     pub(crate) corpus: Vec<Shared>,

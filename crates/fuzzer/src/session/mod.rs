@@ -18,6 +18,7 @@ mod model;
 pub mod new_checks;
 pub(super) mod panics;
 pub mod priority;
+mod put_away;
 mod reach_index;
 pub(super) mod rejections;
 pub mod remarks;

@@ -292,6 +292,14 @@ impl SessionShared {
         }
     }
 
+    /// Evicts the entries without new coverage, and the states, that do not fit into this many bytes.
+    pub(super) fn evict_spare(&self, room: u64) {
+        let mut corpus = self.corpus.write();
+        if !corpus.evict_spare(room).is_empty() {
+            self.evictions.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
     /// Whether an entry with new coverage is only in the corpus store.
     pub(super) fn has_evicted_coverage(&self) -> bool {
         self.has_evicted_coverage.load(Ordering::Relaxed)

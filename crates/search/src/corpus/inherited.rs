@@ -36,12 +36,25 @@ impl InheritedCorpus {
 
     /// The sequences, for the new interface.
     pub fn into_sequences(self) -> Vec<Sequence> {
-        let convert = |shared: &Shared| match shared {
+        self.essential().chain(self.spare()).collect()
+    }
+
+    /// Those that added coverage, or were never replayed.
+    pub(super) fn essential(&self) -> impl Iterator<Item = Sequence> {
+        let unreplayed = self.unreplayed.iter().map(|sequence| self.adaptation.sequence(sequence));
+        self.covering.iter().map(|shared| self.convert(shared)).chain(unreplayed)
+    }
+
+    /// The others, which the search can do without.
+    pub(super) fn spare(&self) -> impl Iterator<Item = Sequence> {
+        self.others.iter().map(|shared| self.convert(shared))
+    }
+
+    fn convert(&self, shared: &Shared) -> Sequence {
+        match shared {
             Shared::Entry(entry) => self.adaptation.sequence(&entry.state.sequence_with(&entry.transaction)),
             Shared::State(state) => self.adaptation.sequence(&state.sequence()),
-        };
-        let unreplayed = self.unreplayed.iter().map(|sequence| self.adaptation.sequence(sequence));
-        self.covering.iter().map(convert).chain(unreplayed).chain(self.others.iter().map(convert)).collect()
+        }
     }
 }
 

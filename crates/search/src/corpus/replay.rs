@@ -38,17 +38,22 @@ struct Parts {
     left: VecDeque<Arc<Sequence>>,
     /// The sequences that follow `left`.
     inherited: Option<InheritedCorpus>,
+    /// Inherited sequences that added no coverage. They go last, and are not passed on to the next build.
+    spare: VecDeque<Sequence>,
     /// The state after each prefix, by [`PrefixHash`].
     states: HashMap<u64, Arc<State>>,
 }
 
 impl Parts {
     fn convert_inherited(&mut self) {
-        self.left.extend(self.inherited.take().into_iter().flat_map(InheritedCorpus::into_sequences).map(Arc::new));
+        if let Some(inherited) = self.inherited.take() {
+            self.left.extend(inherited.essential().map(Arc::new));
+            self.spare.extend(inherited.spare());
+        }
     }
 
     fn len(&self) -> usize {
-        self.left.len() + self.inherited.as_ref().map_or(0, InheritedCorpus::len)
+        self.left.len() + self.spare.len() + self.inherited.as_ref().map_or(0, InheritedCorpus::len)
     }
 }
 
@@ -101,7 +106,7 @@ impl ReplayQueue {
         if parts.left.is_empty() {
             parts.convert_inherited();
         }
-        let next = parts.left.pop_front().map(Arc::unwrap_or_clone);
+        let next = parts.left.pop_front().map(Arc::unwrap_or_clone).or_else(|| parts.spare.pop_front());
         self.record_remaining(&parts);
         next
     }
@@ -131,11 +136,22 @@ impl ReplayQueue {
         self.len() == 0
     }
 
-    /// The sequences left to replay.
+    /// The sequences left to replay, without the spare ones.
     pub fn left(&self) -> Vec<Arc<Sequence>> {
+        let parts = self.lock();
+        let inherited = parts.inherited.iter().flat_map(InheritedCorpus::essential).map(Arc::new);
+        parts.left.iter().cloned().chain(inherited).collect()
+    }
+
+    /// Drops the spare sequences, and all states that the queue holds.
+    pub fn drop_spare(&self) {
         let mut parts = self.lock();
-        parts.convert_inherited();
-        parts.left.iter().cloned().collect()
+        if let Some(inherited) = parts.inherited.take() {
+            parts.left.extend(inherited.essential().map(Arc::new));
+        }
+        parts.spare = VecDeque::new();
+        parts.states = HashMap::default();
+        self.record_remaining(&parts);
     }
 
     /// The state at the end of a prefix that was replayed already.

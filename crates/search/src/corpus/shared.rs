@@ -111,6 +111,15 @@ impl SharedCorpus {
 
     /// Drops items of the highest rank until the rest fits into a part of `room` bytes. Returns the dropped items.
     pub fn evict(&mut self, room: u64) -> Vec<Shared> {
+        self.evict_unless(room, |_| false)
+    }
+
+    /// Like `evict`, but keeps every entry with new coverage, and gives the room to the others.
+    pub fn evict_spare(&mut self, room: u64) -> Vec<Shared> {
+        self.evict_unless(room, |shared| shared.rank() == 0)
+    }
+
+    fn evict_unless(&mut self, room: u64, is_free: impl Fn(&Shared) -> bool) -> Vec<Shared> {
         let room = room / 100 * FILLED;
         let mut order: Vec<usize> = (0..self.items.len()).collect();
         // Within a rank, keep the newest items: early items were the cheapest to find, and are soon rediscovered.
@@ -123,6 +132,7 @@ impl SharedCorpus {
             let way: Vec<&State> =
                 shared.state().ancestors().take_while(|state| !held.contains(&std::ptr::from_ref(*state))).collect();
             let bytes = shared.own_bytes() + way.iter().map(|state| state.charge.bytes()).sum::<u64>();
+            let bytes = if is_free(shared) { 0 } else { bytes };
             if used + bytes <= room {
                 used += bytes;
                 kept[at] = true;
@@ -192,6 +202,8 @@ mod tests {
             ["plain, on the heavy one", "new code, on the heavy one", "new code, after the heavy one"],
             "a state is only a place to start from"
         );
+        feed.evict_spare(0);
+        assert_eq!(left(&feed), ["new code, on the heavy one", "new code, after the heavy one"]);
         feed.add(1, entry(&light, false, &meter));
         feed.evict(30_000);
         assert_eq!(left(&feed), [] as [&str; 0], "heavy ones do not fit at all");

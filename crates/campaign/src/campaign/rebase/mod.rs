@@ -255,6 +255,10 @@ impl Rebase<'_> {
         }
         campaign.queue.expect_more(false);
         self.start(&sessions, &sessions);
+        if campaign.keeps_states {
+            let retired = campaign.retired.lock().clone();
+            retired.values().for_each(|session| session.put_away());
+        }
     }
 
     /// Replays the findings that waited for one of these sessions, and keeps the others.
