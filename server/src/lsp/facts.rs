@@ -21,6 +21,10 @@ const TIME: Duration = Duration::from_secs(3);
 /// The most functions of a file that get their facts unasked, and the most whose facts are kept. Heuristics.
 const MAX_UNASKED: usize = 12;
 const MAX_KEPT: usize = 64;
+/// Facts of a function that has had some are found unasked only while a credit of this time lasts, which grows by one second in
+/// `REFILL`. Heuristics.
+const MOST_CREDIT: Duration = Duration::from_secs(10);
+const REFILL: u32 = 120;
 
 /// What a function's facts were made from. They are made again when it changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -79,6 +83,15 @@ impl<'a> Subject<'a> {
 
     fn key(self) -> (PathBuf, Span) {
         (self.source.path.clone(), self.span)
+    }
+
+    /// Its file and its text up to the body, which identify it across builds.
+    fn name(self) -> (PathBuf, String) {
+        (self.source.path.clone(), self.text().split('{').next().unwrap_or_default().to_owned())
+    }
+
+    fn text(self) -> &'a str {
+        self.span.text(&self.source.text)
     }
 
     fn diff(self) -> Option<&'a DiffReport> {
@@ -163,20 +176,31 @@ pub(super) struct FactFinder {
     pub(super) store: Arc<FactStore>,
     /// The results and the open files that have nothing left to find.
     seen: (Vec<Arc<Results>>, Vec<PathBuf>),
-    is_working: bool,
+    /// When the thread was started, while it works.
+    working_since: Option<Instant>,
+    /// The text of each function, by file and name, when it last got its facts.
+    explained: BTreeMap<(PathBuf, String), String>,
+    /// When the credit is full again.
+    refilled_at: Option<Instant>,
 }
 
 impl FactFinder {
     /// Starts on the next edited function of an open file whose facts are due.
     pub(super) fn poll(&mut self, all: Vec<Arc<Results>>, open: Vec<PathBuf>, events: &Sender<ServerEvent>) {
-        if self.is_working || are_same(&self.seen.0, &all) && self.seen.1 == open {
+        if self.working_since.is_some() || are_same(&self.seen.0, &all) && self.seen.1 == open {
             return;
         }
+        let now = Instant::now();
+        let has_credit = self.refilled_at.is_none_or(|at| at < now + MOST_CREDIT * REFILL);
+        let is_new = |subject: &Subject<'_>| self.explained.get(&subject.name()).is_none_or(|it| it != subject.text());
         let due = all.iter().find_map(|results| {
-            let mut edited = open.iter().flat_map(|path| Subject::edited(results, path));
-            Some((results.clone(), edited.find(|it| self.store.is_due_unasked(*it))?.key()))
+            let edited = open.iter().flat_map(|path| Subject::edited(results, path));
+            let affordable = edited.filter(|it| (has_credit || is_new(it)) && self.store.is_due_unasked(*it));
+            Some((results.clone(), affordable.min_by_key(|it| !is_new(it))?))
         });
-        let Some((results, (path, span))) = due else { return self.seen = (all, open) };
+        let Some((results, subject)) = due else { return self.seen = (all.clone(), open.clone()) };
+        self.explained.insert(subject.name(), subject.text().to_owned());
+        let (path, span) = subject.key();
         let (store, events) = (self.store.clone(), events.clone());
         // At the lowest priority, the thread would get almost no time beside the search of the edit.
         let work = move || {
@@ -186,12 +210,15 @@ impl FactFinder {
                 drop(events.send(ServerEvent::FactsFound));
             }
         };
-        self.is_working = std::thread::Builder::new().name("facts".to_owned()).spawn(work).is_ok();
+        self.working_since = std::thread::Builder::new().name("facts".to_owned()).spawn(work).is_ok().then_some(now);
     }
 
     /// Takes the end of the thread's work.
     pub(super) fn finish(&mut self) {
-        self.is_working = false;
+        if let Some(started) = self.working_since.take() {
+            let refilled_at = self.refilled_at.map_or(started, |at| at.max(started)) + started.elapsed() * REFILL;
+            self.refilled_at = Some(refilled_at.min(Instant::now() + 2 * MOST_CREDIT * REFILL));
+        }
     }
 }
 

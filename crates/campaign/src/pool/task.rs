@@ -142,9 +142,10 @@ impl Task {
 
     /// How a slice in this lane depends on the pace.
     pub(super) fn need_in(&self, lane: Lane) -> Need {
-        // With many test contracts, their last runs take longer than the search of the edit.
-        let is_awaited = matches!(lane, Lane::First | Lane::Edit) && !self.has_last_runs_of_edit();
-        if is_awaited || !self.fuzzes() || self.priority < Priority::FuzzRuns {
+        // With many contracts, their last runs and their corpora take longer than the search of the edit.
+        let is_awaited =
+            lane == Lane::Edit || self.priority < Priority::Corpus || self.priority == Priority::OtherTests;
+        if is_awaited || !self.fuzzes() {
             Need::Urgent
         } else if !self.searches() || self.lacks_minimum_search() || self.session().has_unconfirmed_states() {
             Need::Due
