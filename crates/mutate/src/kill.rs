@@ -5,6 +5,7 @@ mod alone;
 mod cases;
 
 use super::{
+    callers::Callers,
     combined::Combined,
     context::{Context, Stage, visible_sources},
     control::{Case, Extent, Test, TestState},
@@ -14,7 +15,7 @@ use super::{
     recorded::RecordedSuite,
     runner::Runner,
     schema::{Texts, errors, first_line},
-    suite::{Port, Suite},
+    suite::{Port, Reach, Suite},
 };
 use bellwether_evm::code::Programs;
 use bellwether_fuzzer as fuzz;
@@ -99,7 +100,7 @@ impl<'a> Testing<'a> {
         };
         run.start_suites();
         run.start_recordings();
-        run.run_controls(Extent::Sample);
+        run.run_controls(Extent::Sample, Vec::from_iter(0..run.tests.len()));
         run
     }
 
@@ -118,7 +119,7 @@ impl<'a> Testing<'a> {
         let own = || self.original.sources.iter().filter(|source| !source.foreign);
         let mut files = BTreeSet::from_iter(own().filter(|_| !self.recordings.is_empty()).map(|it| it.path.clone()));
         // A test is linked only to files of the same request, so without its mocks it would be compiled again.
-        let linkable = || self.original.sources.iter().filter(|source| !source.foreign || source.is_test);
+        let linkable = || self.original.sources.iter().filter(|source| !source.is_dependency());
         for (id, visible) in suites {
             files.extend(linkable().filter(|source| visible.contains(&source.name)).map(|source| source.path.clone()));
             files.insert(self.original.source(self.original.contract(id).source).path.clone());
@@ -246,7 +247,7 @@ impl TestRun<'_> {
     pub(super) fn second_round(&mut self, record: Record<'_>) -> BTreeSet<(String, String)> {
         let cx = self.testing.cx;
         if !self.open.is_empty() || !self.alone.is_empty() {
-            self.run_controls(Extent::Whole);
+            self.run_controls(Extent::Whole, self.tests_near_open_mutants());
         }
         if !cx.is_stopped() {
             let order = self.order(|test| test.sampled..test.cases.len());
@@ -338,8 +339,30 @@ impl TestRun<'_> {
         }
     }
 
-    fn run_controls(&mut self, extent: Extent) {
-        let due = Vec::from_iter((0..self.tests.len()).filter(|at| self.tests[*at].state == TestState::Incomplete));
+    /// The tests that a sample has shown to enter the function of an open mutant, and those that may with other inputs.
+    fn tests_near_open_mutants(&self) -> Vec<usize> {
+        let open = Vec::from_iter(self.open.iter().chain(&self.alone).map(|index| self.testing.mutants[*index]));
+        let callers = Callers::of(self.testing.original, &open);
+        let functions = BTreeSet::from_iter(self.open.iter().map(|index| self.function_of(*index)));
+        let beside =
+            self.combined.selections.iter().filter(|(index, _)| functions.contains(&self.function_of(**index)));
+        let sites = BTreeSet::from_iter(beside.map(|(_, (site, _))| *site));
+        let enters = |reach: &Reach| !reach.functions.is_empty() || !reach.sites.is_disjoint(&sites);
+        let is_near = |test: &Test| {
+            let suite = &self.suites[test.suite];
+            let Subject::Function(property) = &test.subject else { return true };
+            let function = suite.original.harness.calls.function(property.call);
+            enters(&test.reach)
+                || enters(&suite.setup_reach)
+                // Its input may be calldata.
+                || function.signature.contains("bytes")
+                || callers.include(&function.name, &suite.visible)
+        };
+        (0..self.tests.len()).filter(|at| is_near(&self.tests[*at])).collect()
+    }
+
+    fn run_controls(&mut self, extent: Extent, mut due: Vec<usize>) {
+        due.retain(|at| self.tests[*at].state == TestState::Incomplete);
         let suite = |at: &usize| self.suites[self.tests[*at].suite].original.harness.compiled().name.clone();
         let continued = self.testing.cx.each(Stage::Control, &due, suite, |(): &mut (), at| {
             self.tests[*at].continued(&self.suites[self.tests[*at].suite], &self.watched, extent)
