@@ -120,6 +120,8 @@ fn strict_fails_for_an_unreadable_file_of_checks() {
     let folder = project(PASSING);
     write(&folder, "echidna.yaml", "unknownKey: 1\n");
     assert_fuzz(&folder, "--strict", 0, "unknownKey");
+    write(&folder, "echidna.yaml", "- sender\n");
+    assert_fuzz(&folder, "--strict", 1, "  echidna.yaml: cannot be read: the configuration must be a table");
     write(&folder, "echidna.yaml", "sender:\n\t- '0x1'\n");
     write(&folder, "medusa.json", "{");
     write(&folder, ".openzeppelin/mainnet.json", "{");

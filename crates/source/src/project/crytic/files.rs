@@ -6,7 +6,7 @@ use super::{
 };
 use crate::project::{
     chain::ChainConfig,
-    document::{self, DocumentNode},
+    document::{self, DocumentNode, Value},
     keys::KeyProblem,
     property_config::PropertyConfigs,
     warning::ProjectWarning,
@@ -91,11 +91,11 @@ pub(in crate::project) fn read(
 pub(super) fn parse(text: &str, tool: Tool) -> Result<(CryticConfig, Vec<KeyProblem>), (usize, String)> {
     let (mut config, problems) = match tool {
         Tool::Echidna => {
-            let node = DocumentNode::from_yaml(text)?;
+            let node = as_table(DocumentNode::from_yaml(text)?)?;
             (echidna::read(Values(Some(&node))), echidna::KEYS.check(&node))
         }
         Tool::Medusa => {
-            let mut node = DocumentNode::from_json_text(text)?;
+            let mut node = as_table(DocumentNode::from_json_text(text)?)?;
             let config = medusa::read(Values(Some(&node)));
             medusa::remove_comments(&mut node);
             (config, medusa::KEYS.check(&node))
@@ -104,6 +104,14 @@ pub(super) fn parse(text: &str, tool: Tool) -> Result<(CryticConfig, Vec<KeyProb
     // Only gas bounds the time and memory of a transaction.
     config.chain.call_gas = config.chain.call_gas.min(ChainConfig::FORGE.call_gas);
     Ok((config, problems))
+}
+
+/// Any other document has no settings, so it must not pass for the defaults.
+fn as_table(node: DocumentNode) -> Result<DocumentNode, (usize, String)> {
+    match node.value {
+        Value::Table(_) | Value::Nothing => Ok(node),
+        _ => Err((node.line.unwrap_or(1), format!("the configuration must be a table, not {}", node.describe()))),
+    }
 }
 
 /// The configurations that apply to the whole project.
