@@ -45,7 +45,10 @@ impl Code {
                 && it.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_')
         };
         let name = code.name.as_deref().filter(is_name).unwrap_or("Bytecode");
-        let compiled = find(build, code).ok_or_else(|| format!("`{name}` is not among the compiled contracts"));
+        let compiled = find(build, code).ok_or_else(|| match &code.name {
+            Some(given) => format!("`{}` is not among the compiled contracts", given.escape_debug()),
+            None => "its code is not among the compiled contracts".to_owned(),
+        });
         let compiled = compiled.and_then(|id| {
             let inputs = build.contract(id).abi.constructor.iter().flat_map(|it| &it.inputs);
             let now = format!("({})", Vec::from_iter(inputs.map(|input| input.selector_type())).join(","));
