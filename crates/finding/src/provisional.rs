@@ -108,7 +108,7 @@ fn hazards_of(build: &Build, id: SourceId) -> Vec<(Span, Hazard)> {
     let (source, mut found) = (build.source(id), hazards::of(build.semantics().tree(id)));
     // A test framework uses assembly to reach the cheatcode and console addresses, which works on every build.
     let marks = ["hevm cheat code", "636F6e736F6c652e6c6f67"];
-    if source.foreign && !source.is_test && marks.iter().any(|mark| source.text.contains(mark)) {
+    if source.is_dependency() && marks.iter().any(|mark| source.text.contains(mark)) {
         found.retain(|(_, hazard)| *hazard != Hazard::Assembly);
     }
     found

@@ -184,7 +184,7 @@ impl Frame<'_> {
         let contracts = harness.calls.instances().iter().map(|instance| instance.contract.clone());
         let mut taken = BTreeSet::from_iter(self.framework.names().cloned().chain(contracts));
         for base in parent.map(|parent| build.semantics().view(parent).bases).unwrap_or_default() {
-            if inheriting::is_own(build, base.source()) || !self.framework.has_vm() {
+            if !build.source(base.source()).is_dependency() || !self.framework.has_vm() {
                 taken.extend(base.definitions().map(|member| member.name().to_owned()));
             }
         }

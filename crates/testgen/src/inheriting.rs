@@ -6,7 +6,7 @@ use bellwether_evm::evm::{Call, CallTarget, DEFAULT_SENDER, Snapshot, Status, TE
 use bellwether_finding::{Finding, shows};
 use bellwether_oracle::oracle::{self, OracleSet};
 use bellwether_source::{
-    compile::{Build, Contract, ContractId, SourceId},
+    compile::{Build, Contract, ContractId},
     project::Project,
 };
 use bellwether_syntax::{CallKind, Tree};
@@ -76,21 +76,34 @@ pub(super) fn reads_sender(harness: &Harness) -> bool {
     own.flat_map(Tree::descendants).any(|node| node.is_global("msg", "sender"))
 }
 
-/// Expressions of type `address` for the parent and for the addresses in its visible constants and state variables.
-pub(super) fn variables(
+/// The names of the addresses in the parent's visible constants.
+pub(super) fn constants(
     build: &Build,
     parent: &Contract,
-    state: &Snapshot,
     is_shadowed: impl Fn(&str) -> bool,
 ) -> BTreeMap<Address, String> {
-    let mut names = BTreeMap::from([TEST_ADDRESS, state.test_address()].map(|it| (it, "address(this)".to_owned())));
+    let mut names = BTreeMap::new();
     let view = build.semantics().view(parent);
-    let members = view.members().filter(|member| !member.is_private() && is_own(build, member.source()));
+    let members =
+        view.members().filter(|member| !member.is_private() && !build.source(member.source()).is_dependency());
     for constant in members.chain(file_constants(build, parent)).filter(|it| !is_shadowed(it.name())) {
         if let Some(address) = literal_address(constant).filter(|address| !address.is_zero()) {
             names.entry(address).or_insert_with(|| constant.name().to_owned());
         }
     }
+    names
+}
+
+/// Adds to these `names` the parent itself, and the addresses in its state variables.
+pub(super) fn variables(
+    build: &Build,
+    parent: &Contract,
+    state: &Snapshot,
+    mut names: BTreeMap<Address, String>,
+    is_shadowed: impl Fn(&str) -> bool,
+) -> BTreeMap<Address, String> {
+    names.extend([TEST_ADDRESS, state.test_address()].map(|it| (it, "address(this)".to_owned())));
+    let view = build.semantics().view(parent);
     let Some(layout) = &parent.storage else { return names };
     let is_private = |name: &str| view.members().any(|member| member.name() == name && member.is_private());
     for variable in &layout.storage {
@@ -115,15 +128,9 @@ pub(super) fn variables(
 /// The constants outside of contracts that the project declares, and that a test contract can use.
 pub(super) fn file_constants<'a>(build: &'a Build, contract: &Contract) -> Vec<Tree<'a>> {
     let semantics = build.semantics();
-    let sources = build.imported_by(contract.source).into_iter().filter(|id| is_own(build, *id));
+    let sources = build.imported_by(contract.source).into_iter().filter(|id| !build.source(*id).is_dependency());
     let constants = sources.flat_map(|id| semantics.tree(id).definitions()).filter(|it| it.as_variable().is_some());
     constants.filter(|constant| semantics.is_visible(contract.source, constant.name())).collect()
-}
-
-/// Whether a source is no dependency.
-pub(super) fn is_own(build: &Build, id: SourceId) -> bool {
-    let source = build.source(id);
-    !source.foreign || source.is_test
 }
 
 /// The value of a constant such as `address constant ALICE = address(0xA11CE)`.

@@ -111,7 +111,7 @@ pub fn test_path(harness: &Harness, project: &Project) -> PathBuf {
     let file = format!("{}{suite}.bellwether.t.sol", contract.name);
     let shares = |other: &&std::sync::Arc<bellwether_source::compile::Contract>| {
         let source = build.source(other.source);
-        other.name == contract.name && other.is_deployable() && (!source.foreign || source.is_test)
+        other.name == contract.name && other.is_deployable() && !source.is_dependency()
     };
     if build.contracts.iter().filter(shares).count() < 2 {
         return project.tests.join(file);

@@ -1,9 +1,9 @@
 //! [`Progress`] follows a test function through its top-level statements, and notes which calls each one makes.
 
-use alloy_primitives::{Address, Bytes, keccak256};
+use alloy_primitives::{Address, Bytes};
 use bellwether_evm::{
     code::{ProgramId, Programs},
-    evm::{CHEATCODE_ADDRESS, CallNode, Executor, MachineState, Tracer},
+    evm::{CHEATCODE_ADDRESS, CallNode, Executor, MachineState, Tracer, cheatcode_name},
 };
 use bellwether_source::compile::SourceRange;
 use bellwether_syntax::{CallKind, Tree};
@@ -99,13 +99,15 @@ pub(super) enum PrankCall {
 
 impl PrankCall {
     pub(super) fn of(node: &CallNode) -> Option<Self> {
-        let is = |signatures: &[&str]| signatures.iter().any(|it| node.input.starts_with(&keccak256(it)[..4]));
-        let account = || node.input.get(16..36).map(Address::from_slice);
-        match () {
-            () if node.target != CHEATCODE_ADDRESS => None,
-            () if is(&["prank(address)", "prank(address,address)"]) => account().map(Self::Once),
-            () if is(&["startPrank(address)", "startPrank(address,address)"]) => account().map(Self::Start),
-            () => is(&["stopPrank()"]).then_some(Self::Stop),
+        if node.target != CHEATCODE_ADDRESS {
+            return None;
+        }
+        let account = node.input.get(16..36).map(Address::from_slice);
+        match cheatcode_name(&node.input)? {
+            "prank" => account.map(Self::Once),
+            "startPrank" => account.map(Self::Start),
+            "stopPrank" => Some(Self::Stop),
+            _ => None,
         }
     }
 }

@@ -82,6 +82,8 @@ pub(super) struct Writer<'a> {
     named: BTreeMap<Address, String>,
     /// Those of the inherited test contract, as they are before the current call.
     inherited: BTreeMap<Address, String>,
+    /// Those of its constants, once they are read.
+    constants: Option<BTreeMap<Address, String>>,
     /// The contracts of an inherited `setUp()` that no variable holds.
     reachable: Vec<Reachable>,
     /// The variable of each instance that the test deploys.
@@ -144,6 +146,7 @@ impl<'a> Writer<'a> {
             variables,
             named,
             inherited,
+            constants: None,
             reachable,
             names,
             coming,

@@ -90,7 +90,7 @@ pub(crate) struct Resources<'a> {
 impl Baseline {
     /// `before` is the build that the behaviour of `build` is compared with.
     pub(crate) fn rules(&self, project: &Project, build: &Build, before: &Arc<Build>) -> BaseRules {
-        let own = build.sources.iter().filter(|source| is_written(source) && (!source.foreign || source.is_test));
+        let own = build.sources.iter().filter(|source| is_written(source) && !source.is_dependency());
         let existed = own.map(|source| &source.path).filter(|path| self.texts.contains_key(path));
         let files = BTreeSet::from_iter(existed.chain(self.removed(project)).cloned());
         let earlier = without_via_ir(&self.project(project));

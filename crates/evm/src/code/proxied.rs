@@ -14,9 +14,10 @@ pub fn proxied(build: &Build) -> BTreeSet<ContractId> {
 }
 
 fn find(build: &Build) -> BTreeSet<ContractId> {
-    let compiled = build.sources.iter().filter(|source| {
-        (!source.foreign || source.is_test || may_deploy_proxy(&source.text)) && source.name.ends_with(".sol")
-    });
+    let compiled = build
+        .sources
+        .iter()
+        .filter(|source| (!source.is_dependency() || may_deploy_proxy(&source.text)) && source.name.ends_with(".sol"));
     let mut files = BTreeMap::from_iter(compiled.map(|source| (source.name.as_str(), &*source.text)));
     let others = deployment_files(&build.root, |name| !files.contains_key(name));
     let strings = others.iter().flat_map(|(_, text)| text.split(['"', '\'']));

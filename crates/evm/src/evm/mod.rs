@@ -60,12 +60,12 @@ pub use cheatcode_state::{
 };
 pub use cheatcodes::console::text as console_text;
 pub use cheatcodes::keys::derive_key;
-pub use cheatcodes::with_secrets as cheatcode_with_secrets;
 pub use cheatcodes::{
     CheatFamily, Cheatcode, FAMILIES as CHEAT_FAMILIES, NEEDS_VALIDATION, Support, all as cheatcodes,
     document as cheatcode_document, interface as cheatcode_interface,
 };
 pub use cheatcodes::{SVM_WORDS, random_selectors};
+pub use cheatcodes::{name_of as cheatcode_name, with_secrets as cheatcode_with_secrets};
 pub use checker::{Check, CheckResult, EvaluationError};
 pub use creation::Creation;
 pub use edge::Edge;

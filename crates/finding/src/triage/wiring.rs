@@ -40,7 +40,7 @@ fn wire_as_planned(case: &Case, sequence: &mut Sequence) {
             steps.extend(own.drain(..at));
             let mut call = own.remove(0).as_call();
             restore_dependencies(case, &mut call, &original);
-            // Another sender may have failed to set the dependency, and so left that to a later call.
+            // With another sender, a later call may be the one that sets the dependency, so that is restored too.
             if call.sender != original.sender
                 && let Some(late) = late_call(sequence, &original)
             {

@@ -114,7 +114,7 @@ fn needs_only_dependencies(lab: &mut Lab<'_>, attack: Option<&[Transaction]>, vi
 
 fn is_dependency(harness: &Harness, source: SourceId) -> bool {
     let source = harness.build.source(source);
-    source.foreign && !source.is_test
+    source.is_dependency()
 }
 
 /// Whether a call goes to a contract of the project's own sources.

@@ -72,7 +72,7 @@ fn helper_call(harness: &Harness, execution: &Execution<'_>, failure: &Failure, 
             "assert" => call.arguments.get(0).as_literal().is_some_and(|condition| condition.value() == "false"),
             name => name == "AssertionFailed",
         });
-    let is_shared = always_fails || source.foreign && !source.is_test;
+    let is_shared = always_fails || source.is_dependency();
     if !is_shared || program.contract != harness.contract {
         return None;
     }

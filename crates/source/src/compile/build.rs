@@ -228,6 +228,11 @@ pub struct Source {
 }
 
 impl Source {
+    /// Whether it is neither a contract nor a test of the project.
+    pub fn is_dependency(&self) -> bool {
+        self.foreign && !self.is_test
+    }
+
     /// Whether it holds regression tests that Bellwether wrote.
     pub fn is_generated_test(&self) -> bool {
         self.name.ends_with(".bellwether.t.sol")

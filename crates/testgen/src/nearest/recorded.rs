@@ -5,9 +5,9 @@ use crate::{
     progress::{PrankCall, Progress, statements},
     script::Script,
 };
-use alloy_primitives::{Address, keccak256};
+use alloy_primitives::Address;
 use bellwether_evm::evm::{
-    CHEATCODE_ADDRESS, CallKind, CallNode, DEFAULT_SENDER, Executor, Moment, Snapshot, TestResult,
+    CHEATCODE_ADDRESS, CallKind, CallNode, DEFAULT_SENDER, Executor, Moment, Snapshot, TestResult, cheatcode_name,
 };
 use bellwether_source::compile::{Source, SourceRange, Span};
 use bellwether_syntax::{Call, Syntax, Tree, tokens::without_comments};
@@ -194,8 +194,8 @@ fn has_run(harness: &Harness, executor: &Executor, (source, span): SourceRange) 
 }
 
 fn is_expectation_of_revert(node: &CallNode) -> bool {
-    let is = |signature: &&str| node.input.starts_with(&keccak256(signature)[..4]);
-    node.target == CHEATCODE_ADDRESS && ["expectRevert()", "expectRevert(bytes4)", "expectRevert(bytes)"].iter().any(is)
+    node.target == CHEATCODE_ADDRESS
+        && matches!(cheatcode_name(&node.input), Some("expectRevert" | "expectPartialRevert"))
 }
 
 /// The white space before a span on its line.

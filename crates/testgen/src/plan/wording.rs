@@ -1,6 +1,7 @@
 //! The name of a finding's test, the rule in its comment, and the message with which it fails.
 
 use crate::{last_step::Replay, law::compares_blocks, outcome::has_to_succeed, spelling::variable_name};
+use bellwether_evm::evm::Status;
 use bellwether_finding::{Finding, ending, failed_clause};
 use bellwether_oracle::{
     experiment::{Effect, Law},
@@ -160,6 +161,9 @@ pub(super) fn bug_lines(finding: &Finding, last: &Replay<'_>, is_compared: bool)
     let bug = match (has_to_succeed(finding), label) {
         (_, Some(_)) | (None, None) if is_compared => return Vec::new(),
         (_, Some(label)) => format!("`{function}` broke the rule \"{label}\""),
+        (Some(true), None) if last.outcome.status == Status::Success => {
+            format!("`{function}` needed more gas here than a transaction can have")
+        }
         (Some(true), None) => format!("`{function}` reverted here with {}", error(last)),
         (Some(false), None) => format!("`{function}` did not revert here"),
         (None, None) if annotation.is_some() => return Vec::new(),

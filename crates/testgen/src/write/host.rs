@@ -14,7 +14,10 @@ impl Writer<'_> {
     /// Reads the variables of the inherited test contract.
     pub(super) fn inherit(&mut self, state: &Snapshot) {
         if let Some(parent) = inheriting::parent(self.harness) {
-            self.inherited = inheriting::variables(&self.harness.build, parent, state, |name| RESERVED.contains(&name));
+            let build = &self.harness.build;
+            let is_shadowed = |name: &str| RESERVED.contains(&name);
+            let constants = self.constants.get_or_insert_with(|| inheriting::constants(build, parent, is_shadowed));
+            self.inherited = inheriting::variables(build, parent, state, constants.clone(), is_shadowed);
         }
     }
 

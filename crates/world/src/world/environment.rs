@@ -229,7 +229,7 @@ impl World {
         let asks_for_code =
             |text: &str| ["getCode", "getDeployedCode", "deployCode"].iter().any(|it| text.contains(it));
         if genesis.has_code(CHEATCODE_ADDRESS)
-            && build.sources.iter().any(|source| (source.is_test || !source.foreign) && asks_for_code(&source.text))
+            && build.sources.iter().any(|source| !source.is_dependency() && asks_for_code(&source.text))
         {
             // A test may name any contract. If a library cannot be deployed, the cheatcode reports the error.
             for contract in build.contract_ids() {

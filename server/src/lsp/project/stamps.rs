@@ -67,7 +67,7 @@ impl RecordingStamps {
 
 /// Whether a build compiled all files, and the project's own still have its texts.
 pub(super) fn matches_disk(build: &Build) -> bool {
-    let own = build.sources.iter().filter(|source| !source.foreign || source.is_test);
+    let own = build.sources.iter().filter(|source| !source.is_dependency());
     // Generated wrappers have no file.
     let mut files = own.filter(|it| it.name.ends_with(".sol"));
     !build.has_errors()

@@ -67,7 +67,7 @@ fn contracts<'a>(view: &View, results: &'a Results) -> Contracts<'a> {
     for survey in &measured.survey.contracts {
         let (build, id) = (&survey.harness.build, survey.harness.contract);
         let (source, name) = (build.source(build.shown_at(id).0), build.shown_name(id).1);
-        if !source.foreign || source.is_test {
+        if !source.is_dependency() {
             rows.insert((source.is_test, &source.name, name), contract::row(view, results, survey));
         }
     }

@@ -88,7 +88,8 @@ pub(super) fn store(machine: &mut Machine, slot: U256, word: U256) {
 impl Checker {
     /// Lets an account make the evaluation's next call.
     pub(super) fn pretend(&mut self, machine: &mut Machine, account: Address) {
-        let (journal, observation) = (&machine.journaled_state.inner, &machine.chain.recorder.observation);
+        let journal = &machine.journaled_state.inner;
+        let observation = &machine.chain.recorder.observation;
         let start = (journal.journal.len(), journal.logs.len());
         let observed = (observation.writes.len(), observation.failures.len());
         let Ok(_) = machine.journaled_state.load_account(account);

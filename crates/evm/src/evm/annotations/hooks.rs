@@ -21,8 +21,11 @@ pub(in crate::evm) fn answer(machine: &mut Machine, interpreter: &mut Interprete
                 let now = machine.chain.recorder.observation.writes.len();
                 if let Some(keys) = &mut checker.keys {
                     let open = keys.deletions.pop_if(|last| Range::is_empty(last));
-                    keys.deletions
-                        .push(open.filter(|_| hook.operation == Operation::Deleted).map_or(now, |it| it.start)..now);
+                    let start = match open {
+                        Some(open) if hook.operation == Operation::Deleted => open.start,
+                        _ => now,
+                    };
+                    keys.deletions.push(start..now);
                 }
                 Ok(U256::ZERO)
             }
@@ -45,7 +48,8 @@ fn inside(
     hook: Hook,
     [offset, first, second]: [U256; 3],
 ) -> Result<U256, InstructionResult> {
-    let (evaluation, contract) = (&mut checker.evaluation, interpreter.input.target_address);
+    let evaluation = &mut checker.evaluation;
+    let contract = interpreter.input.target_address;
     let address = |word: U256| Address::from_word(word.into());
     let bytes = match hook.operation {
         Operation::Ghost => {
@@ -132,7 +136,7 @@ fn inside(
             let number = hook.number | if is_rewound { keys::OLD } else { 0 };
             if !evaluation.keys.contains_key(&(first, number)) {
                 // The keys of an old mapping are read on the old state.
-                let mark = checker.mark(hook.id).filter(|_| number & keys::OLD != 0 && !is_rewound);
+                let mark = if number & keys::OLD != 0 && !is_rewound { checker.mark(hook.id) } else { None };
                 mark.into_iter().for_each(|mark| checker.rewind(machine, mark));
                 let found =
                     find_keys(checker, machine, Hook { number, ..hook }, (interpreter.input.target_address, first));
@@ -156,9 +160,12 @@ fn inside(
 
 /// The keys of a mapping that the hook's flags select.
 fn find_keys(checker: &Checker, machine: &Machine, hook: Hook, (account, mapping): (Address, U256)) -> Vec<Bytes> {
-    let (has, mark) = (|flag: u16| hook.number & flag != 0, checker.mark(hook.id).map_or(0, |it| it.writes));
+    let has = |flag: u16| hook.number & flag != 0;
+    let mark = checker.mark(hook.id).map_or(0, |it| it.writes);
     let Some(known) = &checker.keys else { return Vec::new() };
-    let (journal, recorder, mut zero) = (&machine.journaled_state, &machine.chain.recorder, BTreeSet::new());
+    let journal = &machine.journaled_state;
+    let recorder = &machine.chain.recorder;
+    let mut zero = BTreeSet::new();
     let cleared = |writes| known.cleared(recorder, writes).filter(|it| it.account == account);
     if has(keys::ZEROED) {
         zero.extend(journal.database.zeroed(account));

@@ -63,9 +63,14 @@ pub(super) fn find(selector: [u8; 4]) -> Option<&'static Cheatcode> {
     BY_SELECTOR.get(&selector).copied()
 }
 
+/// The name of the cheatcode that calldata calls.
+pub fn name_of(calldata: &[u8]) -> Option<&'static str> {
+    find(*calldata.first_chunk()?).map(Cheatcode::name)
+}
+
 /// The name of the cheatcode that calldata calls, if its arguments or its result may hold an API key.
 pub fn with_secrets(calldata: &[u8]) -> Option<&'static str> {
-    let name = find(*calldata.first_chunk()?)?.name();
+    let name = name_of(calldata)?;
     let prefixes = ["createFork", "createSelectFork", "envOr", "envString", "getChain", "resolveEnv", "rpc"];
     (name != "getChainId" && prefixes.iter().any(|prefix| name.starts_with(prefix))).then_some(name)
 }

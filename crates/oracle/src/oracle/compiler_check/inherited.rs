@@ -15,7 +15,7 @@ use bellwether_world::{
 /// Whether the last call fails in this way. `None` if the check is the project's, or the function is unknown.
 pub(super) fn rejects_input(lab: &Lab<'_>, violation: &Violation, grounds: &Grounds) -> Option<bool> {
     let harness = lab.harness;
-    let is_foreign = |id| harness.build.source(id).foreign && !harness.build.source(id).is_test;
+    let is_foreign = |id| harness.build.source(id).is_dependency();
     let last = lab.last.as_ref().filter(|_| is_foreign(violation.place.source))?;
     let mut executor = harness.executor();
     executor.set_detailed(true);

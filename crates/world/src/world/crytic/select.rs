@@ -170,7 +170,7 @@ fn stands_alone(build: &Build, id: ContractId) -> bool {
     let source = build.source(contract.source);
     let is_part = HARNESS_PARTS.is_part_of(&contract.name);
     let is_forge_file = source.name.ends_with(".t.sol") && is_suite(build, id);
-    (source.is_test || !source.foreign)
+    !source.is_dependency()
         && contract.abi.constructor.as_ref().is_none_or(|constructor| constructor.inputs.is_empty())
         && !relies_on_set_up(contract)
         && (is_named_after_tool(contract)

@@ -110,8 +110,7 @@ impl Contract<'_> {
         let findings = Vec::from_iter(self.results.listed_findings());
         let row = |check: CheckVerdict| {
             let source = self.survey.harness.build.source(check.range.0);
-            if source.foreign && !source.is_test || Found::of_check(&source.path, check.range.1, &findings).serious > 0
-            {
+            if source.is_dependency() || Found::of_check(&source.path, check.range.1, &findings).serious > 0 {
                 return None;
             }
             let (kind, detail) = match pending::of_check(self.results, self.survey, &check) {

@@ -57,7 +57,7 @@ pub(in crate::evm::cheatcodes) fn uses_forks(call: &CheatCall<'_>) -> bool {
 /// against it.
 pub(in crate::evm::cheatcodes) fn hide_key(call: &CheatCall<'_>, url: &str) -> Option<String> {
     let mut sources = call.build().into_iter().flat_map(|build| &build.sources);
-    masked(url).filter(|_| !sources.any(|source| (source.is_test || !source.foreign) && source.text.contains(url)))
+    masked(url).filter(|_| !sources.any(|source| !source.is_dependency() && source.text.contains(url)))
 }
 
 fn url(call: &CheatCall<'_>, alias: &str) -> Result<String, CheatError> {
