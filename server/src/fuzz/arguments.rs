@@ -126,6 +126,9 @@ pub(crate) struct Arguments {
     pub(crate) seed: Option<u64>,
     #[arg(long, value_name = "TECHNIQUE", help = technique_help(), help_heading = HOW)]
     without: Vec<String>,
+    /// For benchmarks: steer the search by static analysis (B or D), or do not (A or C) [default: B]
+    #[arg(long, value_name = "A|B|C|D", value_parser = ["A", "B", "C", "D"], hide_possible_values = true, help_heading = HOW)]
+    lookahead_config: Option<String>,
 
     /// Compile with this compiler: an executable or a version
     #[arg(long, value_name = "PATH|VERSION", help_heading = COMPILING)]
@@ -287,7 +290,8 @@ impl Arguments {
 
     /// The campaign options for one project.
     pub(crate) fn options(&self, seed: u64, executions: Option<u64>) -> Result<Options> {
-        let mut techniques = Techniques::default();
+        let lookahead = !matches!(self.lookahead_config.as_deref(), Some("A" | "C"));
+        let mut techniques = Techniques { lookahead, ..Techniques::default() };
         for name in &self.without {
             if !techniques.switch_off(name) {
                 bail!("--without {name}: no such technique; give one of {}", Techniques::NAMES.join(", "));
