@@ -32,6 +32,8 @@ const TOO_SHORT: &str = "the run ended before its turn; allow more `--executions
 const INTERRUPTED: &str = "a call was still running when the run ended; bound its loops, or allow more `--seconds`";
 /// An interrupted fuzz test with fewer finished runs is reported as too slow. Heuristic.
 const SLOW_RUNS: u64 = 8;
+/// In an editor, a test is pending until `vm.assume` has rejected this many inputs. Heuristic.
+const FEW_REJECTS: u64 = 256;
 
 /// The result of one test.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -288,6 +290,9 @@ impl Results<'_> {
             return Some(session.given_up().map_or_else(|| Skip::pending(TOO_SHORT, ""), not_run));
         }
         if record.given_up == record.calls {
+            if session.keeps_states && record.calls < FEW_REJECTS && !session.is_over() {
+                return Some(Skip::pending(TOO_SHORT, ""));
+            }
             let why = "`vm.assume` rejected every input; use `bound`, or allow more `--executions` or `--seconds`";
             return Some(not_run(why).of_kind(SkipKind::AllRejected));
         }
