@@ -239,12 +239,12 @@ contract Bank {
 fn only_tests_that_may_reach_a_survivor_run_all_their_inputs() {
     let tests = "Bank bank;
     function setUp() public { bank = new Bank(); bank.setLimit(10); bank.deposit(3); }
-    function isRare(uint256 x) internal pure returns (bool) { return uint256(keccak256(abi.encode(x))) % 97 == 0; }
+    function isRare(uint256 x) internal pure returns (bool) { return uint256(keccak256(abi.encode(x))) % 499 == 0; }
     function empty() internal { (bool done,) = address(bank).call(abi.encodeWithSignature(\"reset()\")); require(done); }
     function testFuzz_reset(uint256 x) public { if (isRare(x)) { empty(); require(bank.balances(address(this)) == 0); } }
     function testFuzz_other(uint256 x) public pure { require(!isRare(x)); }";
     let repository = project(BANK, tests);
-    repository.write("p/foundry.toml", "[profile.default]\n[fuzz]\nruns = 2000\n");
+    repository.write("p/foundry.toml", "[profile.default]\n[fuzz]\nruns = 5000\n");
     repository.commit();
     repository
         .write("p/src/Bank.sol", &BANK.replace("delete balances[msg.sender];", "delete balances[msg.sender];  // all"));
