@@ -329,14 +329,17 @@ fn an_edit_gets_the_world_of_the_tests_that_run_it() {
 
 #[test]
 fn a_test_is_pending_while_only_a_few_inputs_were_rejected() {
-    let source = "interface Vm { function assume(bool) external; }
+    let test = "pragma solidity ^0.8.20;
+        interface Vm { function assume(bool) external; }
         contract ATest {
             Vm constant vm = Vm(address(uint160(uint256(keccak256('hevm cheat code')))));
             function testFuzz_never(uint256 x) public { vm.assume(keccak256(abi.encode(x)) == 0); }
         }";
     for (executions, is_pending) in [(40, true), (2_000, false)] {
         let mut editor = Editor::start(Options { executions: Some(executions), ..until_quiet(1) });
-        editor.save(source);
+        editor.sandbox.write("foundry.toml", "");
+        editor.sandbox.write("test/A.t.sol", test);
+        editor.save("");
         let tests = editor.running.campaign.tests().list;
         assert_eq!(tests[0].is_pending(), is_pending, "{:?}", tests[0].verdict);
     }
