@@ -159,32 +159,11 @@ impl Shrinks {
             return Some(Job { first, shrinker, condition: Condition::Claimed, gas: 0, reported_at: 0, ..*job });
         }
         let shrunk = Finding { shrunk: true, ..shorter.unwrap_or_else(|_| Finding::clone(&original)) };
-        let example = self.example_of(executor, &shrunk);
-        self.session.replace_by_shorter(example.unwrap_or_else(|| shrunk.clone()));
+        self.session.replace_by_shorter(self.session.made_ordinary(&mut self.oracles, executor, &shrunk));
         // Shrinking may have fitted the calls to invented arguments.
         self.session.retry(&[&shrunk, &job.first]);
         self.session.try_on_relatives(&shrunk);
         None
-    }
-
-    /// A shrunk finding with [ordinary](finding::ordinary) accounts and numbers, if triage accepts them.
-    fn example_of(&mut self, executor: &mut Executor, shrunk: &Finding) -> Option<Finding> {
-        let is_short = shrunk.sequence.transactions.len() <= EXAMPLE_CALLS;
-        if !shrunk.level.is_serious() || !is_short || shrunk.proof.has_ordinary_amounts {
-            return None;
-        }
-        let (harness, oracles) = (&self.session.harness, &mut self.oracles);
-        let (mut checkpoints, mut gas) = (Checkpoints::default(), 0);
-        let example = finding::ordinary(harness, &shrunk.sequence, |candidate| {
-            let count = |used| {
-                gas += used;
-                if gas < SLICE_GAS { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-            };
-            finding::shows_while(harness, executor, oracles, &mut checkpoints, (candidate, &shrunk.violation), count)
-                == Some(true)
-        });
-        let example = self.session.claimed(oracles, shrunk, &example).ok()?;
-        Some(Finding { shrunk: true, ..example })
     }
 
     /// Continues to shrink one finding; true once that is finished.
@@ -220,6 +199,27 @@ impl Shrinks {
         let ended = shrinker.run(harness, |candidate| catch(|| holds(candidate)).ok().flatten());
         *gas += slice.gas - before;
         ended || *gas >= FINDING_GAS
+    }
+}
+
+impl Session {
+    /// A shrunk finding with [ordinary](finding::ordinary) accounts and numbers, as far as triage accepts them.
+    pub(super) fn made_ordinary(&self, oracles: &mut OracleSet, executor: &mut Executor, shrunk: &Finding) -> Finding {
+        let is_short = shrunk.sequence.transactions.len() <= EXAMPLE_CALLS;
+        if !shrunk.level.is_serious() || !is_short || shrunk.proof.has_ordinary_amounts {
+            return shrunk.clone();
+        }
+        let mut checkpoints = Checkpoints::default();
+        let mut gas = 0;
+        let example = finding::ordinary(&self.harness, &shrunk.sequence, |candidate| {
+            let count = |used| {
+                gas += used;
+                if gas < SLICE_GAS { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            };
+            let shown = (candidate, &shrunk.violation);
+            finding::shows_while(&self.harness, executor, oracles, &mut checkpoints, shown, count) == Some(true)
+        });
+        self.claimed(oracles, shrunk, &example).map_or_else(|_| shrunk.clone(), |it| Finding { shrunk: true, ..it })
     }
 }
 

@@ -108,6 +108,17 @@ fn a_locked_implementation_is_judged_only_behind_an_initialized_proxy() {
 }
 
 #[test]
+fn a_finding_that_moves_to_a_test_world_has_ordinary_amounts() {
+    let source = "contract C { uint held;
+        function put() external payable { held += msg.value; }
+        function take() external { uint all = held; held = 0; payable(msg.sender).transfer(all); assert(all == 0); } }";
+    let test = "contract CTest { C c; function setUp() public { c = new C(); } function test_it() public {} }";
+    let found = findings(&project(source, Some(("test/C.t.sol", test))));
+    let messages = Vec::from_iter(found.iter().map(|it| it["message"].as_str().unwrap()));
+    assert_eq!(messages, ["assertion can fail: CTest.setUp(), put{value: 1 ether}(), take()"]);
+}
+
+#[test]
 fn a_test_world_is_fuzzed_through_its_proxy_and_not_a_spare_implementation() {
     let source = "contract C { uint code; uint n;
             function open(uint key) external { require(uint64(bytes8(sha256(abi.encode(key)))) == 0x5fa7187e9f37414b); code = key; }

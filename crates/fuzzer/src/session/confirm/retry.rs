@@ -117,6 +117,7 @@ impl Session {
         // This session may be idle, with no task to shrink the finding later.
         oracles.may_search = false;
         let shorter = self.claimed(&mut oracles, &found, &finding::shrink(harness, &found.sequence, shows));
-        self.publish(Arc::new(Finding { shrunk: true, ..shorter.unwrap_or(found) }))
+        let shrunk = Finding { shrunk: true, ..shorter.unwrap_or(found) };
+        self.publish(Arc::new(self.made_ordinary(&mut oracles, &mut executor, &shrunk)))
     }
 }
