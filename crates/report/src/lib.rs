@@ -225,7 +225,7 @@ impl Report {
     }
 
     /// Adds the files that are not part of a build, one problem for each reason, its invalid annotations, and
-    /// the files of other tools that cannot be read.
+    /// the configurations and manifests that cannot be read.
     pub fn add_left_out(&mut self, name: &str, project: &Project, build: &Build) {
         self.errors.extend(build.left_out.iter().map(|reason| Problem::of_left_out(name, project, reason)));
         for problem in build.annotation_errors().into_iter().map(|error| Problem::of_annotation(name, build, error)) {

@@ -29,14 +29,17 @@ impl Report {
         self.skipped.add(Unchecked::Layout, project.to_owned(), reason);
     }
 
-    /// Adds the upgrades manifests and the configurations of Echidna and Medusa whose checks are lost, because they cannot be read.
+    /// Adds the upgrades manifests and the configurations whose checks are lost, because they cannot be read.
     pub(super) fn add_unread_checks(&mut self, name: &str, project: &Project, build: &Build) {
         let manifests = openzeppelin::manifests(&project.root);
         for warning in &project.warnings {
             let Some(file) = &warning.file else { continue };
             let relative = project.relative(file);
             let is_applied = build.tools().crytic.iter().any(|config| config.file == relative);
-            if manifests.contains(file) || Project::is_harness_config(file) && !is_applied {
+            if project.is_lost_config(file)
+                || manifests.contains(file)
+                || Project::is_harness_config(file) && !is_applied
+            {
                 self.skipped.add(Unchecked::File, path(name, &relative), &warning.message);
             }
         }

@@ -118,6 +118,9 @@ fn macros_manifests_and_imported_calls_are_read_in_utf16() {
 #[test]
 fn strict_fails_for_an_unreadable_file_of_checks() {
     let folder = project(PASSING);
+    write(&folder, "bellwether.toml", "[oracles\n");
+    assert_fuzz(&folder, "--strict", 1, "  bellwether.toml: is not valid TOML");
+    write(&folder, "bellwether.toml", "unknown = 1\n");
     write(&folder, "echidna.yaml", "unknownKey: 1\n");
     assert_fuzz(&folder, "--strict", 0, "unknownKey");
     write(&folder, "echidna.yaml", "- sender\n");

@@ -320,6 +320,11 @@ impl Project {
         }
     }
 
+    /// Whether this file is the project's `bellwether.toml`, and cannot be read or parsed.
+    pub fn is_lost_config(&self, file: &Path) -> bool {
+        self.is_config_lost && file == self.root.join(CONFIG_FILE)
+    }
+
     fn read_config(&mut self, settings: &Settings) {
         let file = self.root.join(CONFIG_FILE);
         if !file.is_file() {
@@ -329,10 +334,12 @@ impl Project {
             Ok(text) => {
                 let (config, mut warnings) = Config::read_toml(&text, &file, settings);
                 self.warnings.append(&mut warnings);
+                self.is_config_lost = DocumentNode::from_toml(&text).is_err();
                 let config = self.confined(config, &text, file);
                 self.apply_overrides(config);
             }
             Err(error) => {
+                self.is_config_lost = true;
                 let message = format!("cannot be read: {error}; it is ignored until that is fixed");
                 self.warnings.push(ProjectWarning { file: Some(file), line: None, message });
             }
