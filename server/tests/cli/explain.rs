@@ -109,6 +109,14 @@ fn a_function_with_many_paths_and_a_wide_struct_says_what_is_left_out() {
 }
 
 #[test]
+fn a_call_that_its_sender_cannot_pay_is_no_fact() {
+    let source = r#"pragma solidity ^0.8.20; contract A { uint held;
+        function put() external payable { require(msg.value > msg.sender.balance, "small"); held += msg.value; } }"#;
+    let (code, text) = explain(&Project::files(&[("src/A.sol", source)]), "A.put");
+    assert!(code == 0 && text.contains("held = ") && !text.contains("cannot pay"), "{text}");
+}
+
+#[test]
 fn hashed_slots_and_inherited_functions_are_not_left_out_silently() {
     let base = "pragma solidity ^0.8.20; contract Base { uint n; function inherited() external { n++; } }";
     let source = "pragma solidity ^0.8.20; import '../lib/base/Base.sol';

@@ -102,7 +102,7 @@ impl<'a> Replayer<'a> {
         }
     }
 
-    /// `None` if the sequence has no call, if the world does not allow it, or if its setup fails.
+    /// `None` if the sequence has no call, if the world does not allow it, if its setup fails, or if its last sender cannot pay.
     pub(super) fn run(&mut self, sequence: Sequence) -> Option<Run> {
         let (last, earlier) = sequence.transactions.split_last()?;
         let harness = self.reader.harness;
@@ -113,6 +113,9 @@ impl<'a> Replayer<'a> {
         let (before, values) = self.state_after(&[&funding[..], earlier].concat())?;
         let reverted = (0..earlier.len()).filter(|at| !self.prefix[funding.len() + at].1).collect();
         let executed = self.reader.execute(&before, &values, last);
+        if executed.outcome.status == Status::Refused {
+            return None;
+        }
         let (observation, terms) = (self.reader.executor.observation(), self.reader.terms);
         let mut read = Vec::new();
         for slot in self.reader.storage(&before).read_slots() {
