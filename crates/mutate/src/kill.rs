@@ -30,6 +30,7 @@ use bellwether_world::{
 };
 use parking_lot::Mutex;
 use std::{
+    cell::LazyCell,
     collections::{BTreeMap, BTreeSet},
     path::PathBuf,
     sync::Arc,
@@ -100,7 +101,7 @@ impl<'a> Testing<'a> {
         };
         run.start_suites();
         run.start_recordings();
-        run.run_controls(Extent::Sample, Vec::from_iter(0..run.tests.len()));
+        run.run_controls(Extent::Sample, &Vec::from_iter(run.unfinished_tests().map(|(at, _)| at)));
         run
     }
 
@@ -194,21 +195,34 @@ impl TestRun<'_> {
         (&mutant.source.name, mutant.function)
     }
 
-    /// The number of tests with inputs left that reach one of these mutants.
+    /// The sites of all mutants in the functions of these.
+    fn sites_beside(&self, mutants: &[usize]) -> BTreeSet<u32> {
+        let functions = BTreeSet::from_iter(mutants.iter().map(|index| self.function_of(*index)));
+        let beside =
+            self.combined.selections.iter().filter(|(index, _)| functions.contains(&self.function_of(**index)));
+        beside.map(|(_, (site, _))| *site).collect()
+    }
+
+    /// What a test has reached, and what its setup has.
+    fn reaches<'t>(&'t self, test: &'t Test) -> impl Iterator<Item = &'t Reach> {
+        [&test.reach, &self.suites[test.suite].setup_reach].into_iter()
+    }
+
+    /// The tests that have inputs left, each with its index.
+    fn unfinished_tests(&self) -> impl Iterator<Item = (usize, &Test)> {
+        self.tests.iter().enumerate().filter(|(_, test)| test.state == TestState::Incomplete)
+    }
+
+    /// The number of tests with inputs left that enter the function of one of these mutants.
     fn unfinished_tests_in(&self, mutants: &[usize]) -> usize {
-        let sites = BTreeSet::from_iter(mutants.iter().map(|index| self.combined.selections[index].0));
-        let unfinished = self.tests.iter().filter(|test| test.state == TestState::Incomplete);
-        let reaches = |test: &&Test| {
-            !test.reach.sites.is_disjoint(&sites) || !self.suites[test.suite].setup_reach.sites.is_disjoint(&sites)
-        };
-        unfinished.filter(reaches).count()
+        let sites = self.sites_beside(mutants);
+        let enters = |test| self.reaches(test).any(|reach| !reach.sites.is_disjoint(&sites));
+        self.unfinished_tests().filter(|(_, test)| enters(test)).count()
     }
 
     /// Whether a test that enters the function of a mutant has inputs left.
     pub(super) fn has_inputs_left(&self, index: usize) -> bool {
-        let beside =
-            self.combined.selections.keys().filter(|other| self.function_of(**other) == self.function_of(index));
-        self.unfinished_tests_in(&Vec::from_iter(beside.copied())) > 0
+        self.unfinished_tests_in(&[index]) > 0
     }
 
     /// Runs the samples on one of the batches. Returns its survivors, each with whether a test reaches it.
@@ -247,7 +261,7 @@ impl TestRun<'_> {
     pub(super) fn second_round(&mut self, record: Record<'_>) -> BTreeSet<(String, String)> {
         let cx = self.testing.cx;
         if !self.open.is_empty() || !self.alone.is_empty() {
-            self.run_controls(Extent::Whole, self.tests_near_open_mutants());
+            self.run_controls(Extent::Whole, &self.tests_near_open_mutants());
         }
         if !cx.is_stopped() {
             let order = self.order(|test| test.sampled..test.cases.len());
@@ -339,32 +353,26 @@ impl TestRun<'_> {
         }
     }
 
-    /// The tests that a sample has shown to enter the function of an open mutant, and those that may with other inputs.
+    /// The unfinished tests that a sample has shown to enter the function of an open mutant, and those that may with other inputs.
     fn tests_near_open_mutants(&self) -> Vec<usize> {
         let open = Vec::from_iter(self.open.iter().chain(&self.alone).map(|index| self.testing.mutants[*index]));
-        let callers = Callers::of(self.testing.original, &open);
-        let functions = BTreeSet::from_iter(self.open.iter().map(|index| self.function_of(*index)));
-        let beside =
-            self.combined.selections.iter().filter(|(index, _)| functions.contains(&self.function_of(**index)));
-        let sites = BTreeSet::from_iter(beside.map(|(_, (site, _))| *site));
-        let enters = |reach: &Reach| !reach.functions.is_empty() || !reach.sites.is_disjoint(&sites);
+        let callers = LazyCell::new(|| Callers::of(self.testing.original, &open));
+        let sites = self.sites_beside(&self.open);
         let is_near = |test: &Test| {
             let suite = &self.suites[test.suite];
             let Subject::Function(property) = &test.subject else { return true };
             let function = suite.original.harness.calls.function(property.call);
-            enters(&test.reach)
-                || enters(&suite.setup_reach)
+            self.reaches(test).any(|reach| !reach.functions.is_empty() || !reach.sites.is_disjoint(&sites))
                 // Its input may be calldata.
                 || function.signature.contains("bytes")
                 || callers.include(&function.name, &suite.visible)
         };
-        (0..self.tests.len()).filter(|at| is_near(&self.tests[*at])).collect()
+        self.unfinished_tests().filter(|(_, test)| is_near(test)).map(|(at, _)| at).collect()
     }
 
-    fn run_controls(&mut self, extent: Extent, mut due: Vec<usize>) {
-        due.retain(|at| self.tests[*at].state == TestState::Incomplete);
+    fn run_controls(&mut self, extent: Extent, due: &[usize]) {
         let suite = |at: &usize| self.suites[self.tests[*at].suite].original.harness.compiled().name.clone();
-        let continued = self.testing.cx.each(Stage::Control, &due, suite, |(): &mut (), at| {
+        let continued = self.testing.cx.each(Stage::Control, due, suite, |(): &mut (), at| {
             self.tests[*at].continued(&self.suites[self.tests[*at].suite], &self.watched, extent)
         });
         for (position, test) in continued {
@@ -404,12 +412,7 @@ impl TestRun<'_> {
             return outcome;
         }
         let site = &self.combined.selections[&index].0;
-        let reaching = || {
-            let reaches = |test: &&Test| {
-                test.reach.sites.contains(site) || self.suites[test.suite].setup_reach.sites.contains(site)
-            };
-            self.tests.iter().filter(reaches)
-        };
+        let reaching = || self.tests.iter().filter(|test| self.reaches(test).any(|reach| reach.sites.contains(site)));
         let is_covered = reaching().any(|test| !test.cases.is_empty())
             || self.recorded.iter().any(|recorded| recorded.sites.contains(site));
         match reaching().find(|test| test.state == TestState::Fragile).filter(|_| !is_covered) {
