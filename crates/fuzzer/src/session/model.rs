@@ -594,9 +594,9 @@ impl Session {
         self.findings.take()
     }
 
-    /// The corpus for the interface of other code: entries that reached new code first, sequences that are still to be replayed last.
+    /// The corpus of a session that has ended, for the interface of other code.
     pub fn corpus_for(&self, next: &Harness) -> InheritedCorpus {
         let adaptation = Adaptation::between(&self.harness.calls, &next.calls);
-        InheritedCorpus::new(self.shared.shared(), self.shared.replays.left(), adaptation)
+        InheritedCorpus::new(self.shared.shared(), self.shared.replays.hand_over(), adaptation)
     }
 }

@@ -21,8 +21,7 @@ pub struct InheritedCorpus {
 
 impl InheritedCorpus {
     pub fn new(kept: Vec<Shared>, mut unreplayed: Vec<Arc<Sequence>>, adaptation: Adaptation) -> Self {
-        let (covering, others): (Vec<_>, Vec<_>) =
-            kept.into_iter().partition(|shared| matches!(shared, Shared::Entry(entry) if entry.covers_more));
+        let (covering, others): (Vec<_>, Vec<_>) = kept.into_iter().partition(Shared::covers_more);
         let room = MAX_SEQUENCES.saturating_sub(covering.len());
         unreplayed.truncate(room);
         let count = others.len().min(room - unreplayed.len());

@@ -46,10 +46,16 @@ struct Parts {
 
 impl Parts {
     fn convert_inherited(&mut self) {
-        if let Some(inherited) = self.inherited.take() {
-            self.left.extend(inherited.essential().map(Arc::new));
+        if let Some(inherited) = self.convert_essential() {
             self.spare.extend(inherited.spare());
         }
+    }
+
+    /// Moves the essential part of the inherited corpus to `left`, and returns the corpus for the rest.
+    fn convert_essential(&mut self) -> Option<InheritedCorpus> {
+        let inherited = self.inherited.take()?;
+        self.left.extend(inherited.essential().map(Arc::new));
+        Some(inherited)
     }
 
     fn len(&self) -> usize {
@@ -136,19 +142,18 @@ impl ReplayQueue {
         self.len() == 0
     }
 
-    /// The sequences left to replay, without the spare ones.
-    pub fn left(&self) -> Vec<Arc<Sequence>> {
-        let parts = self.lock();
-        let inherited = parts.inherited.iter().flat_map(InheritedCorpus::essential).map(Arc::new);
-        parts.left.iter().cloned().chain(inherited).collect()
+    /// The sequences left to replay, for the next build. Spare ones that are not converted yet are dropped.
+    pub fn hand_over(&self) -> Vec<Arc<Sequence>> {
+        let mut parts = self.lock();
+        parts.convert_essential();
+        self.record_remaining(&parts);
+        parts.left.iter().cloned().collect()
     }
 
     /// Drops the spare sequences, and all states that the queue holds.
     pub fn drop_spare(&self) {
         let mut parts = self.lock();
-        if let Some(inherited) = parts.inherited.take() {
-            parts.left.extend(inherited.essential().map(Arc::new));
-        }
+        parts.convert_essential();
         parts.spare = VecDeque::new();
         parts.states = HashMap::default();
         self.record_remaining(&parts);

@@ -38,6 +38,11 @@ impl Shared {
         }
     }
 
+    /// Whether it is an entry that added coverage.
+    pub(super) fn covers_more(&self) -> bool {
+        matches!(self, Self::Entry(entry) if entry.covers_more)
+    }
+
     /// The eviction rank; the lowest is dropped last. An entry with new coverage is the hardest to rediscover, then one
     /// with a new path. A state is only a starting point, and is reached again as a side effect.
     pub fn rank(&self) -> u8 {
@@ -116,7 +121,7 @@ impl SharedCorpus {
 
     /// Like `evict`, but keeps every entry with new coverage, and gives the room to the others.
     pub fn evict_spare(&mut self, room: u64) -> Vec<Shared> {
-        self.evict_unless(room, |shared| shared.rank() == 0)
+        self.evict_unless(room, Shared::covers_more)
     }
 
     fn evict_unless(&mut self, room: u64, is_free: impl Fn(&Shared) -> bool) -> Vec<Shared> {
