@@ -142,10 +142,7 @@ impl Task {
 
     /// How a slice in this lane depends on the pace.
     pub(super) fn need_in(&self, lane: Lane) -> Need {
-        // With many contracts, their last runs and their corpora take longer than the search of the edit.
-        let is_awaited =
-            lane == Lane::Edit || self.priority < Priority::Corpus || self.priority == Priority::OtherTests;
-        if is_awaited || !self.fuzzes() {
+        if lane == Lane::Edit || self.priority.is_awaited() || !self.fuzzes() {
             Need::Urgent
         } else if !self.searches() || self.lacks_minimum_search() || self.session().has_unconfirmed_states() {
             Need::Due
@@ -156,7 +153,7 @@ impl Task {
 
     /// Whether more fuzzers of its session would be of use.
     pub(super) fn may_have_twin(&self) -> bool {
-        matches!(self.work, Work::Fuzz(_)) && self.priority >= Priority::Corpus && self.priority != Priority::OtherTests
+        matches!(self.work, Work::Fuzz(_)) && !self.priority.is_awaited()
     }
 
     /// The lane of its next slice, and its urgency there.

@@ -40,10 +40,8 @@ const MAX_COMBINATIONS: usize = 256;
 /// longest sequence then keeps no states.
 const LEAST_GAIN: usize = 6;
 
-/// How much likelier a check is picked than a branch on which as much was spent. Heuristic.
-const CHECK_WEIGHT: u64 = 32;
-/// The same for a branch that leads to a target which no call has reached.
-const TARGET_WEIGHT: u64 = 32;
+/// How much likelier a check, or a branch before an open target, is picked than a branch on which as much was spent. Heuristic.
+const URGENT_WEIGHT: u64 = 32;
 /// The same for a branch of a function that a check depends on.
 const SLICE_WEIGHT: u64 = 4;
 /// Checks get half of all picks on top, unless each has been charged this much. Heuristic.
@@ -345,10 +343,8 @@ impl Frontier {
             if front.nearest.is_empty() || wants_urgent && !front.is_urgent() || only_new_checks && !front.is_new_check
             {
                 0
-            } else if front.is_check {
-                CHECK_WEIGHT
-            } else if front.leads_to_target {
-                TARGET_WEIGHT
+            } else if front.is_urgent() {
+                URGENT_WEIGHT
             } else if self.checked_functions.contains(&front.nearest[0].miss.call.call) {
                 SLICE_WEIGHT
             } else {

@@ -24,6 +24,13 @@ pub enum Priority {
     Search,
 }
 
+impl Priority {
+    /// Whether it is one of the first verdicts after a build. Corpora and last runs take longer than the search of the edit.
+    pub fn is_awaited(self) -> bool {
+        matches!(self, Self::UnitTests | Self::FuzzTests | Self::Shrinking | Self::OtherTests)
+    }
+}
+
 /// The tests and corpus of a session that are known not to have run the edited code. They run later, and are never skipped.
 #[derive(Debug, Clone, Default)]
 pub struct Relevance {

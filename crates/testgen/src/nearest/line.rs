@@ -94,7 +94,8 @@ pub(super) fn completed(suite: &Suite, lines: &[Line]) -> Option<Vec<Line>> {
 pub(super) fn quoting(suite: &Suite, calls: &[Transaction]) -> Vec<Line> {
     let quotes = Vec::from_iter(suite.tests.iter().flat_map(|test| &test.quotes).cloned().map(Line::Kept));
     let waits = Vec::from_iter(quotes.iter().filter(|line| line.calls().is_empty()).map(|wait| vec![wait.clone()]));
-    let (mut lines, now) = (Vec::new(), suite.start.moment().timestamp);
+    let now = suite.start.moment().timestamp;
+    let mut lines = Vec::new();
     while let Some(next) = calls.get(transactions(&lines, now).len()) {
         let own = quotes.iter().filter(|line| line.calls().first().is_some_and(|first| first.call == next.call));
         let longer = own.flat_map(|line| {
@@ -115,7 +116,8 @@ pub(super) fn quoting(suite: &Suite, calls: &[Transaction]) -> Vec<Line> {
 
 /// The transactions of some lines. A wait goes to the next one.
 pub(crate) fn transactions(lines: &[Line], mut now: u64) -> Vec<Transaction> {
-    let (mut calls, mut wait) = (Vec::new(), EnvStep::default());
+    let mut calls = Vec::new();
+    let mut wait = EnvStep::default();
     let sum = |one: EnvStep, other: EnvStep| EnvStep {
         seconds: one.seconds.saturating_add(other.seconds),
         blocks: one.blocks.saturating_add(other.blocks),
