@@ -385,21 +385,30 @@ fn two_processes_share_a_folder() {
     assert_eq!(files(folder.path(), "findings").len(), 1);
 }
 
-#[test]
-fn a_process_over_its_memory_limit_loses_no_finding_and_no_stored_entry() {
-    let hoard = "contract Hoard {
-        mapping(uint => uint) slots; uint filled;
-        function fill(uint8 many) external { for (uint i; i < 100 + uint(many); i++) slots[filled++] = i + 1; }
-        function check(uint8 x) external view { assert(filled < 1000 || x != 42); }
-    }";
-    let (mut sandbox, folder, pool) = (Sandbox::single(hoard), TempDir::new().unwrap(), Pool::new(false));
-    let (store, (send, events)) = (archive(folder.path()), Events::channel());
-    let options =
-        Options { workers: 1, seed: 1, executions: Some(3_000), archive: store.clone(), ..Options::default() };
-    let campaign = Campaign::start_in(&pool, options, Arc::new(move |event| drop(send.send(event)))).unwrap();
-    campaign.rebase(&sandbox.build(), &Config { memory: Some(8), ..config() }, 1);
+/// Its states take much memory.
+const HOARD: &str = "contract Hoard {
+    mapping(uint => uint) slots; uint filled;
+    function fill(uint8 many) external { for (uint i; i < 100 + uint(many); i++) slots[filled++] = i + 1; }
+    function check(uint8 x) external view { assert(filled < 1000 || x != 42); }
+}";
+
+/// A process in a pool that has fuzzed the sandbox.
+fn fuzzed_in(pool: &Pool, store: Option<Arc<CorpusStore>>, sandbox: &mut Sandbox, config: &Config) -> Process {
+    let (send, events) = Events::channel();
+    let options = Options { workers: 1, seed: 1, executions: Some(3_000), archive: store, ..Options::default() };
+    let campaign = Campaign::start_in(pool, options, Arc::new(move |event| drop(send.send(event)))).unwrap();
+    campaign.rebase(&sandbox.build(), config, 1);
     let process = Process { campaign, events };
     process.spend();
+    process
+}
+
+#[test]
+fn a_process_over_its_memory_limit_loses_no_finding_and_no_stored_entry() {
+    let folder = TempDir::new().unwrap();
+    let store = archive(folder.path());
+    let pool = Pool::new(false);
+    let process = fuzzed_in(&pool, store.clone(), &mut Sandbox::single(HOARD), &Config { memory: Some(8), ..config() });
     let stored = || {
         store.as_ref().unwrap().flush();
         [files(folder.path(), "corpus"), files(folder.path(), "findings")]
@@ -416,19 +425,11 @@ fn a_process_over_its_memory_limit_loses_no_finding_and_no_stored_entry() {
 
 #[test]
 fn a_session_that_is_put_away_keeps_its_finding_and_its_corpus() {
-    let source = "contract Tally {
-        mapping(uint => uint) slots; uint filled;
-        function fill(uint8 many) external { for (uint i; i < 100 + uint(many); i++) slots[filled++] = i + 1; }
-        function check(uint8 x) external view { assert(filled < 1000 || x != 42); }
-    }";
-    let (mut sandbox, folder, pool) = (Sandbox::single(source), TempDir::new().unwrap(), Pool::new(false));
-    let (store, (send, events)) = (archive(folder.path()), Events::channel());
-    let options =
-        Options { workers: 1, seed: 1, executions: Some(3_000), archive: store.clone(), ..Options::default() };
-    let campaign = Campaign::start_in(&pool, options, Arc::new(move |event| drop(send.send(event)))).unwrap();
-    campaign.rebase(&sandbox.build(), &config(), 1);
-    let process = Process { campaign, events };
-    process.spend();
+    let folder = TempDir::new().unwrap();
+    let store = archive(folder.path());
+    let pool = Pool::new(false);
+    let mut sandbox = Sandbox::single(HOARD);
+    let process = fuzzed_in(&pool, store.clone(), &mut sandbox, &config());
     let kept = || {
         store.as_ref().unwrap().flush();
         let progress = &process.campaign.progress()[0];
@@ -442,7 +443,7 @@ fn a_session_that_is_put_away_keeps_its_finding_and_its_corpus() {
     assert_eq!(kept(), before);
 
     // The next build gets the finding, and each entry with new coverage.
-    sandbox.write("A.sol", &self::source(&source.replace("i + 1", "i + 2")));
+    sandbox.write("A.sol", &source(&HOARD.replace("i + 1", "i + 2")));
     process.campaign.rebase(&sandbox.build(), &config(), 2);
     assert_eq!(process.campaign.findings().len(), 1);
     assert!(process.campaign.progress()[0].awaiting_rerun >= before.0.len());

@@ -123,6 +123,18 @@ fn a_new_assertion_is_evaluated_without_the_calls_that_lead_there() {
 }
 
 #[test]
+fn states_that_no_fuzzer_takes_over_hold_their_build_for_only_a_few_saves() {
+    let mut editor = Editor::open(&lock("", ""));
+    let first = Arc::downgrade(&editor.running.campaign.survey().contracts[0].harness);
+    editor.running.campaign.set_paused(true);
+    let is_held = [1, 2, 3, 4, 5, 6, 7, 8].map(|mode| {
+        editor.rebase(&lock("", &format!("mode = {mode};")));
+        first.strong_count() > 0
+    });
+    assert!(is_held[2] && !is_held[7], "{is_held:?}");
+}
+
+#[test]
 fn a_new_check_is_searched_before_the_corpus_is_replayed() {
     for edited in [lock("", "assert(mode != 77);"), lock("/// #if_succeeds mode != 77;", "")] {
         let mut editor = Editor::open(&lock("", ""));

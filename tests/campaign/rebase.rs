@@ -289,6 +289,24 @@ fn calls_are_repaired_when_their_functions_change() {
 }
 
 #[test]
+fn an_undo_after_the_retired_sessions_were_dropped_is_fuzzed_again() {
+    let mut sandbox = project(&[("B.sol", file(&[COUNTER]))]);
+    let running = Running::until_idle(3, &mut sandbox);
+    let before = running.findings();
+    running.campaign.set_paused(true);
+    sandbox.write("B.sol", &file(&[&COUNTER.replace("count != 20", "count < 2**255")]));
+    running.rebase(&mut sandbox, 2);
+    running.campaign.drop_retired();
+    sandbox.write("B.sol", &file(&[COUNTER]));
+    running.rebase(&mut sandbox, 3);
+    assert_eq!(running.progress("Counter").executions, 0);
+    running.campaign.set_paused(false);
+    running.wait_until_idle(3);
+    assert_eq!(running.findings(), before);
+    running.campaign.stop();
+}
+
+#[test]
 fn undoing_an_edit_restores_the_state() {
     let mut sandbox = project(&[("B.sol", file(&[COUNTER, BOX]))]);
     let running = Running::until_idle(3, &mut sandbox);

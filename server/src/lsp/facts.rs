@@ -180,8 +180,26 @@ pub(super) struct FactFinder {
     working_since: Option<Instant>,
     /// The text of each function, by file and name, when it last got its facts.
     explained: BTreeMap<(PathBuf, String), String>,
-    /// When the credit is full again.
-    refilled_at: Option<Instant>,
+    credit: Credit,
+}
+
+/// The time left for finding facts again.
+#[derive(Debug, Default)]
+struct Credit {
+    /// When it is full again.
+    full_at: Option<Instant>,
+}
+
+impl Credit {
+    fn is_left(&self, now: Instant) -> bool {
+        self.full_at.is_none_or(|at| at < now + MOST_CREDIT * REFILL)
+    }
+
+    /// Pays for work that ends now. The debt is at most as large as the full credit.
+    fn pay(&mut self, started: Instant, now: Instant) {
+        let full_at = self.full_at.map_or(started, |at| at.max(started)) + (now - started) * REFILL;
+        self.full_at = Some(full_at.min(now + 2 * MOST_CREDIT * REFILL));
+    }
 }
 
 impl FactFinder {
@@ -191,7 +209,7 @@ impl FactFinder {
             return;
         }
         let now = Instant::now();
-        let has_credit = self.refilled_at.is_none_or(|at| at < now + MOST_CREDIT * REFILL);
+        let has_credit = self.credit.is_left(now);
         let is_new = |subject: &Subject<'_>| self.explained.get(&subject.name()).is_none_or(|it| it != subject.text());
         let due = all.iter().find_map(|results| {
             let edited = open.iter().flat_map(|path| Subject::edited(results, path));
@@ -216,8 +234,7 @@ impl FactFinder {
     /// Takes the end of the thread's work.
     pub(super) fn finish(&mut self) {
         if let Some(started) = self.working_since.take() {
-            let refilled_at = self.refilled_at.map_or(started, |at| at.max(started)) + started.elapsed() * REFILL;
-            self.refilled_at = Some(refilled_at.min(Instant::now() + 2 * MOST_CREDIT * REFILL));
+            self.credit.pay(started, Instant::now());
         }
     }
 }
@@ -225,5 +242,23 @@ impl FactFinder {
 fn find_edited(store: &FactStore, results: &Results, path: &Path, span: Span) {
     if let Some(subject) = Subject::edited(results, path).find(|it| it.span == span) {
         store.find(subject);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_credit_runs_out_and_a_long_search_leaves_a_bounded_debt() {
+        let mut credit = Credit::default();
+        let start = Instant::now();
+        let at = |seconds| start + Duration::from_secs(seconds);
+        credit.pay(at(0), at(9));
+        assert!(credit.is_left(at(9)));
+        credit.pay(at(9), at(12));
+        assert!(!credit.is_left(at(12)) && credit.is_left(at(241)));
+        credit.pay(at(12), at(1_000));
+        assert!(!credit.is_left(at(2_200)) && credit.is_left(at(2_201)));
     }
 }
