@@ -159,18 +159,38 @@ const STAIRS: &str = "contract A {
     } }
 }";
 
-#[test]
-#[ignore = "a long search"]
-fn branches_guarding_a_target_are_solved_first() {
-    let harness = harness(STAIRS);
+/// The median transactions until a line is reached, without lookahead and with it.
+fn transactions_to(source: &str, line: usize) -> [u64; 2] {
+    let harness = harness(source);
     let reached = |lookahead, seed| {
-        let targets = Targets::of_lines(&harness, SourceId(0), 9..=9);
+        let targets = Targets::of_lines(&harness, SourceId(0), line..=line);
         let techniques = Techniques { lookahead, ..Techniques::default() };
         match session_of_seed(seed, &harness, targets, techniques, 4_000).targets.states()[0] {
             TargetState::Reached { executions, .. } => executions,
             other => panic!("{other:?}"),
         }
     };
-    let [without, with] = [false, true].map(|lookahead| median(|seed| reached(lookahead, seed)));
+    [false, true].map(|lookahead| median(|seed| reached(lookahead, seed)))
+}
+
+#[test]
+#[ignore = "a long search"]
+fn branches_guarding_a_target_are_solved_first() {
+    let [without, with] = transactions_to(STAIRS, 9);
     assert!(with < 60 && 2 * with < without, "medians: {with} with lookahead, {without} without");
+}
+
+#[test]
+#[ignore = "a long search"]
+fn the_earlier_calls_that_a_target_needs_are_found_first() {
+    let lock = |n: u32| {
+        format!(
+            "function open{n}() external {{ if (3 * sum{n} == 2997) {{
+                opened = {n};
+            }} }} uint sum{n}; function add{n}(uint8 by) external {{ sum{n} += by; }} "
+        )
+    };
+    let source = format!("contract A {{ uint opened; {} }}", String::from_iter((1..=8).map(lock)));
+    let [without, with] = transactions_to(&source, 4);
+    assert!(3 * with < 2 * without, "medians: {with} with lookahead, {without} without");
 }
