@@ -10,6 +10,7 @@
 mod account_layouts;
 mod annotation;
 mod behind_proxy;
+mod code_run;
 mod compared;
 mod distinct;
 mod divergence;
@@ -54,6 +55,7 @@ mod turning_point;
 
 pub use self::{
     annotation::failed_clause,
+    code_run::functions_run,
     compared::{Compared, ComparedValue, Comparison},
     distinct::distinct,
     escape::{code_span, escape_markdown, escape_terminal},

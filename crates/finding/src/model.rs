@@ -271,7 +271,8 @@ pub struct Suspect {
     pub call: usize,
     /// Whether the check held before it and not after it. Otherwise the last call passes without it.
     pub is_turning_point: bool,
-    pub blocks: BlockSet,
+    /// The lines that it runs.
+    pub lines: Vec<Line>,
     /// The state-changing production functions that it calls, if it is a call of a test or a handler.
     pub callees: Vec<SourceRange>,
 }

@@ -15,10 +15,7 @@ use super::{
     triage::{Confirmed, Unproven, triage},
     turning_point::turning_point,
 };
-use bellwether_evm::{
-    code::{Line, Lines},
-    evm::{BlockSet, BlockVisit},
-};
+use bellwether_evm::evm::BlockSet;
 use bellwether_oracle::{
     oracle::{Cause, OracleSet, Place, Violation},
     proof::{Assumption, Proof},
@@ -31,7 +28,7 @@ use bellwether_world::{
     harness::Harness,
     input::{Sequence, SetupStep, Transaction},
 };
-use std::{collections::BTreeSet, sync::Arc};
+use std::sync::Arc;
 
 /// Triages a candidate and publishes it, without shrinking.
 ///
@@ -62,7 +59,7 @@ impl Confirmed {
         let mut replay = ReplayRecord::default();
         let mut summary = Summary::default();
         let story = describe_steps(harness, &self.sequence, &mut executor, |step, slots, names| {
-            replay.record(&self.sequence, step);
+            replay.record(harness, &self.sequence, step);
             summary.record(harness, step, slots, names);
         });
         let Location { call_site, failing_check, is_open_upgrade } = Location::of(&mut self, &replay);
@@ -85,7 +82,7 @@ impl Confirmed {
             call_site,
             failing_check,
             sequence,
-            passed: lines_of(harness, &replay.last_blocks),
+            passed: replay.last_lines.iter().copied().collect(),
             blocks: replay.blocks,
             story,
             ..Finding::at(
@@ -199,13 +196,6 @@ fn title(harness: &Harness, violation: &Violation, proof: &Proof, is_open_upgrad
         Some(blame) => blame.title.to_owned(),
         None => title_of_cause(harness, violation.cause),
     }
-}
-
-/// The lines of these blocks, in order.
-fn lines_of(harness: &Harness, blocks: &[BlockVisit]) -> Vec<Line> {
-    let lines = Lines::of(&harness.build, &harness.programs);
-    let all: BTreeSet<Line> = blocks.iter().flat_map(|visit| lines.of_block(visit.program, visit.block)).collect();
-    all.into_iter().collect()
 }
 
 /// The title for a cause. A collision's title names both variables.

@@ -1,6 +1,10 @@
 //! A [`ReplayRecord`] is what a finding keeps of the replay from which it is published.
 
-use bellwether_evm::evm::{BlockSet, BlockVisit, MAX_TRACE, SlotWrite, Snapshot};
+use super::code_run::lines_run;
+use bellwether_evm::{
+    code::Line,
+    evm::{BlockSet, MAX_TRACE, SlotWrite, Snapshot},
+};
 use bellwether_oracle::{
     oracle::{Violation, is_attack},
     proof::Proof,
@@ -10,6 +14,7 @@ use bellwether_world::{
     input::{Sequence, Transaction},
     world::PROXY_SLOTS,
 };
+use std::collections::BTreeSet;
 
 #[derive(Default)]
 pub(crate) struct ReplayRecord {
@@ -17,7 +22,7 @@ pub(crate) struct ReplayRecord {
     pub(crate) steps: Vec<(Snapshot, Snapshot, Vec<SlotWrite>)>,
     /// The blocks that ran after the setup, or in the last step.
     pub(crate) blocks: BlockSet,
-    pub(crate) last_blocks: Vec<BlockVisit>,
+    pub(crate) last_lines: BTreeSet<Line>,
     /// Whether the trace of the last step is complete.
     pub(crate) is_last_short: bool,
 }
@@ -30,11 +35,11 @@ pub(crate) struct Attack<'a> {
 }
 
 impl ReplayRecord {
-    pub(crate) fn record(&mut self, sequence: &Sequence, step: &ExecutedStep<'_>) {
+    pub(crate) fn record(&mut self, harness: &Harness, sequence: &Sequence, step: &ExecutedStep<'_>) {
         let (observation, is_last) = (step.executor.observation(), step.left == 0);
 
         if is_last {
-            self.last_blocks.clone_from(&observation.blocks);
+            self.last_lines.extend(lines_run(harness, observation));
             self.is_last_short = observation.trace.len() < MAX_TRACE;
         }
         if is_last || self.steps.len() >= sequence.setup.steps().len() {

@@ -1,18 +1,18 @@
 //! The [`Suspect`] of a failing check is the call to read first. Shrinking leaves only calls that the failure needs, but most of
 //! them just lead to the check.
 
-use super::model::{Finding, Suspect};
-use bellwether_evm::{
-    code::Lines,
-    evm::{BlockSet, BlockVisit, Status},
+use super::{
+    code_run::lines_run,
+    model::{Finding, Suspect},
 };
+use bellwether_evm::{code::Line, evm::Status};
 use bellwether_fork::panics::Activity;
 use bellwether_oracle::oracle::{OracleSet, find, traits};
 use bellwether_source::{
-    compile::{NodeKind, SourceRange},
+    compile::{Build, NodeKind, SourceRange},
     spec::Kind,
 };
-use bellwether_world::{harness::Harness, input::Sequence};
+use bellwether_world::input::Sequence;
 
 /// The most calls that are left out, one at a time. Heuristic.
 const MAX_TRIED: usize = 16;
@@ -46,16 +46,16 @@ impl Finding {
         let call = turning_point
             .or_else(|| (0..last).rev().take(MAX_TRIED).find(|call| self.passes_without(*call, &mut oracles)))?;
 
-        let mut visits = Vec::new();
-        self.harness.run(&mut self.harness.executor(), &self.sequence, |step| {
+        let mut executor = self.harness.executor();
+        executor.set_detailed(true);
+        let mut lines = Vec::new();
+        self.harness.run(&mut executor, &self.sequence, |step| {
             if step.left == last - call {
-                visits.clone_from(&step.executor.observation().blocks);
+                lines = lines_run(&self.harness, step.executor.observation());
             }
         });
-        let mut blocks = BlockSet::default();
-        blocks.add(&visits);
-        let callees = production_callees(&self.harness, &visits);
-        Some(Suspect { call, is_turning_point: turning_point.is_some(), blocks, callees })
+        let callees = production_callees(&self.harness.build, &lines);
+        Some(Suspect { call, is_turning_point: turning_point.is_some(), lines, callees })
     }
 
     /// Whether the last call succeeds without the violation, if an earlier one is left out. Its wait stays.
@@ -78,10 +78,9 @@ impl Finding {
 }
 
 /// The state-changing external functions of the project that a call of test code enters, in that order.
-fn production_callees(harness: &Harness, visits: &[BlockVisit]) -> Vec<SourceRange> {
-    let (build, lines) = (&harness.build, Lines::of(&harness.build, &harness.programs));
+fn production_callees(build: &Build, lines: &[Line]) -> Vec<SourceRange> {
     let mut functions = Vec::new();
-    for (id, line) in visits.iter().flat_map(|visit| lines.of_block(visit.program, visit.block)) {
+    for &(id, line) in lines {
         let source = build.source(id);
         let function = source.code_on(line).and_then(|code| source.semantics.function_at(code));
         let function = function.filter(|it| it.kind == NodeKind::Function && it.selector.is_some());

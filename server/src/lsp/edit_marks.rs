@@ -3,7 +3,6 @@
 
 use super::{behaviour::diagnostic, documents::Documents, project::results::Results};
 use bellwether_diff::Edit;
-use bellwether_evm::code::Lines;
 use bellwether_finding::Finding;
 use bellwether_oracle::oracle::{UserCheck, traits};
 use std::path::Path;
@@ -88,9 +87,7 @@ fn is_cause(finding: &Finding, edit: &Edit) -> bool {
     let build = &finding.harness.build;
     let source = build.source_at(&edit.source.path).filter(|id| build.source(*id).text == edit.source.text);
     let Some(source) = source.filter(|_| !edit.function.is_empty()) else { return false };
-    let lines = Lines::of(build, &finding.harness.programs);
     let wanted = [edit.changed, edit.head].map(|span| (source, edit.source.lines.line(span.start)));
-    let mut of_suspect = finding.suspect().into_iter().flat_map(|suspect| suspect.blocks.iter());
-    finding.passed.iter().any(|line| wanted.contains(line))
-        || of_suspect.any(|(program, block)| lines.of_block(program, block).iter().any(|line| wanted.contains(line)))
+    let of_suspect = finding.suspect().into_iter().flat_map(|suspect| &suspect.lines);
+    finding.passed.iter().chain(of_suspect).any(|line| wanted.contains(line))
 }

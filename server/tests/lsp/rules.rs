@@ -177,13 +177,15 @@ contract Counts {
     function wasBroken() external view { assert(left == 0); }
     function isBrokenNow() external view { assert(right % 2 == 0); }
 }";
-    let project = Project::files(&[("Counts.sol", source), ("bellwether.toml", "")]);
+    // With the optimizer, `raiseRight` returns through a block of `raiseLeft`.
+    let project =
+        Project::files(&[("src/Counts.sol", source), ("foundry.toml", "[profile.default]\noptimizer = true")]);
     let mut options = project.options();
     options["diff.enabled"] = json!(true);
     options["run"] = json!("manual");
     options["calmByDefault"] = json!(true);
     let mut client = Client::open_folder(&project.root(), options);
-    let file = project.path("Counts.sol");
+    let file = project.path("src/Counts.sol");
     client.open(&file);
     client.status("paused");
     let edited = source.replace("+= 2", "+= 1");

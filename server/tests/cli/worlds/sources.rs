@@ -119,6 +119,25 @@ fn a_finding_that_moves_to_a_test_world_has_ordinary_amounts() {
 }
 
 #[test]
+fn code_that_the_optimizer_shares_with_a_mock_does_not_lower_a_finding() {
+    let source = "pragma solidity ^0.8.24;
+        contract C { uint public n;
+            constructor(bytes32 code) { require(sha256(abi.encode(code)) == sha256(abi.encode(keccak256('open')))); }
+            function add(uint m) external returns (uint) { n += m; assert(n != 77); return n; } }";
+    let test = "pragma solidity ^0.8.24; import '../src/C.sol';
+        contract Open is C { constructor(bytes32 code) C(code) {}
+            function peek(uint m) external view returns (uint) { return n + m; }
+            function a(uint m) external view returns (uint) { return n + m + 1; }
+            function set(uint m) external { n = m % 5; } }
+        contract CTest { Open c; function setUp() public { c = new Open(keccak256('open')); } function test_it() public {} }";
+    let settings = "[profile.default]\noptimizer = true";
+    let found = findings(&Project::files(&[("foundry.toml", settings), ("src/C.sol", source), ("test/C.t.sol", test)]));
+    let messages = Vec::from_iter(found.iter().map(|it| it["message"].as_str().unwrap()));
+    assert_eq!(messages, ["assertion can fail: CTest.setUp(), add(77)"]);
+    assert_eq!(found[0]["severity"], "error");
+}
+
+#[test]
 fn a_test_world_is_fuzzed_through_its_proxy_and_not_a_spare_implementation() {
     let source = "contract C { uint code; uint n;
             function open(uint key) external { require(uint64(bytes8(sha256(abi.encode(key)))) == 0x5fa7187e9f37414b); code = key; }

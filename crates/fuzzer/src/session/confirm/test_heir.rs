@@ -1,10 +1,10 @@
 //! A contract that is fuzzed through a test's mock is not blamed for what the mock adds.
 
 use crate::session::sessions::{is_test_code, stands_in_for_base};
-use bellwether_finding::Confirmed;
+use bellwether_finding::{Confirmed, functions_run};
 use bellwether_oracle::oracle::traits;
 use bellwether_source::{
-    compile::{Semantics, SourceId, SourceRange},
+    compile::{Semantics, SourceRange},
     project::Products,
 };
 use bellwether_syntax::{Syntax, Tree};
@@ -50,15 +50,13 @@ fn may_write<'a>(semantics: &Semantics<'a>, function: Tree<'a>) -> bool {
 
 /// The functions and modifiers that the finding's last step runs.
 fn last_functions(confirmed: &Confirmed) -> BTreeSet<SourceRange> {
-    let (harness, mut ranges) = (&confirmed.harness, BTreeSet::new());
-    harness.run(&mut harness.executor(), &confirmed.sequence, |step| {
-        for visit in step.executor.observation().blocks.iter().filter(|_| step.left == 0) {
-            let program = harness.programs.get(visit.program);
-            let instructions = program.instructions_of(program.block(visit.block));
-            ranges.extend(instructions.iter().filter_map(|instruction| program.range(instruction.pc)));
+    let mut executor = confirmed.harness.executor();
+    executor.set_detailed(true);
+    let mut functions = BTreeSet::new();
+    confirmed.harness.run(&mut executor, &confirmed.sequence, |step| {
+        if step.left == 0 {
+            functions = functions_run(&confirmed.harness, step.executor.observation());
         }
     });
-    let function_at =
-        |(source, span): (SourceId, _)| Some((source, harness.build.source(source).semantics.function_at(span)?.span));
-    ranges.into_iter().filter_map(function_at).collect()
+    functions
 }
