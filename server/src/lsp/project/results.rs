@@ -342,6 +342,8 @@ impl Results {
 
     /// Replaces the findings with the replayed `findings`, keeping any already confirmed on the new build.
     pub(crate) fn replayed(&mut self, findings: Vec<Arc<Finding>>) {
+        // The list may have a new finding whose own event is still on its way.
+        findings.iter().for_each(|finding| self.note_if_introduced(finding));
         self.findings.retain(|id, _| self.confirmed.contains(id));
         for finding in findings {
             // The list may be older than a finding that was confirmed meanwhile.
@@ -367,10 +369,14 @@ impl Results {
 
     /// Adds or replaces a finding. Returns whether it was known.
     fn insert(&mut self, finding: Arc<Finding>) -> bool {
+        self.note_if_introduced(&finding);
+        self.findings.insert(finding.id.clone(), finding).is_some()
+    }
+
+    fn note_if_introduced(&mut self, finding: &Finding) {
         if self.is_rebased && !self.findings.contains_key(&finding.id) {
             self.introduced.insert(finding.id.clone());
         }
-        self.findings.insert(finding.id.clone(), finding).is_some()
     }
 
     /// Replaces a finding by one with a shorter sequence.
