@@ -143,15 +143,22 @@ fn an_acceptance_lapses_once_the_base_has_it() {
 
 #[test]
 fn a_function_that_always_reverts_is_accepted_apart_from_one_that_sometimes_does() {
-    let repository = Repository::of(&[(FILE, DEPOT), ("bellwether.toml", "workers = 1\nseed = 1\n")]);
+    let repository = Repository::of(&[(FILE, DEPOT)]);
     repository.edit(FILE, "require(!closed);", "require(!closed && amount != 1);");
-    // No check has run, so `accept` runs one, with the project's settings.
+    assert_says(check(&repository, ""), 0, &["check passed"]);
     assert_says(accept(&repository, &format!("{FILE}:21"), "not one"), 0, &["Accepted take/now-reverts"]);
     repository.edit(FILE, "amount != 1", "cap != cap");
     let (code, output) = check(&repository, "");
     assert_eq!((code, printed_places(&output)), (1, vec![format!("{FILE}:take/always-reverts")]), "{output}");
     assert_says(accept(&repository, &format!("{FILE}:take/always-reverts"), "retired"), 0, &["Accepted"]);
     assert_says(check(&repository, ""), 0, &["check passed"]);
+}
+
+/// That check has no seed and several workers, so the change is one that every call of a stranger shows.
+#[test]
+fn a_line_is_checked_first_if_no_check_has_run() {
+    let output = accept(&with_breaks(&[TOLL]), "src/Depot.sol:12", "open to all");
+    assert_says(output, 0, &["it is checked first", "Accepted setToll/access-opened"]);
 }
 
 #[test]
