@@ -40,6 +40,19 @@ fn taking_others_deposits_is_theft() {
 }
 
 #[test]
+fn skimming_a_payout_that_a_user_sent_to_the_contract_is_no_theft() {
+    check(
+        "contract Vault {
+            Token public immutable token; mapping(address => uint256) public deposits; uint256 total;
+            constructor(Token coin) { token = coin; }
+            function deposit(uint256 amount) external { token.transferFrom(msg.sender, address(this), amount); deposits[msg.sender] += amount; total += amount; }
+            function withdraw(uint256 amount, address to) external { deposits[msg.sender] -= amount; total -= amount; token.transfer(to, amount); }
+            function skim() external { token.transfer(msg.sender, token.balanceOf(address(this)) - total); } }",
+        expect![[""]],
+    );
+}
+
+#[test]
 fn spending_anothers_approval_is_theft() {
     check(
         "contract Payer {

@@ -14,7 +14,7 @@ use crate::{
     experiment::{
         Amounts, Asset, Divergence, Experiment,
         Intervention::{self, Delay, Drop, Repeat, Scale},
-        Observable, Override, Record, Relation, Scenario, Select,
+        Observable, Override, Record, Relation, Scenario, Select, map_accounts,
     },
     judge::{
         attacker::{self, StrangerPower},
@@ -87,7 +87,7 @@ impl Attack {
         {
             return None;
         }
-        if self.is_authorized(lab) {
+        if self.is_authorized(lab) || self.takes_gift(lab) {
             return None;
         }
         let share = self.share(lab)?;
@@ -134,6 +134,23 @@ impl Attack {
             let is_question = node.success && node.caller == payer && node.selector().is_some();
             is_question && is_made_up(node.target) && is_debited(node.target)
         })
+    }
+
+    /// Whether the attacker takes only what others have told the payer to pay to itself. If they name themselves, nothing is gained.
+    fn takes_gift(&self, lab: &mut Lab<'_>) -> bool {
+        let (table, Payout { payer, attacker, .. }) = (&lab.harness.calls, self.payout);
+        let mut kept = self.scenario.clone();
+        for call in kept.calls.iter_mut().filter(|call| call.sender != attacker && callee(table, call) == payer) {
+            let sender = call.sender;
+            map_accounts(table, call, &|account| if account == payer { sender } else { account });
+        }
+        if kept.calls == self.scenario.calls {
+            return false;
+        }
+        let Some(run) = lab.runner.run(&kept) else { return false };
+        let mut others =
+            run.records.iter().zip(&self.gain.run.records).filter(|(it, _)| it.transaction.sender != attacker);
+        others.all(|(now, before)| now.succeeded() == before.succeeded()) && self.payout.gain(lab, &kept, &[]).is_none()
     }
 
     /// Whether one call without arguments takes ether that came with calls that take arguments, store nothing and log nothing.
