@@ -334,8 +334,8 @@ impl Project {
             Ok(text) => {
                 let (config, mut warnings) = Config::read_toml(&text, &file, settings);
                 self.warnings.append(&mut warnings);
-                self.is_config_lost = DocumentNode::from_toml(&text).is_err();
-                let config = self.confined(config, &text, file);
+                self.is_config_lost = config.is_none();
+                let config = self.confined(config.unwrap_or_default(), &text, file);
                 self.apply_overrides(config);
             }
             Err(error) => {

@@ -18,7 +18,8 @@ use std::path::{Path, PathBuf};
 impl Config {
     /// Reads the text of a `bellwether.toml`. `file` only names it in the warnings.
     pub fn from_toml(text: &str, file: &Path) -> (Self, Vec<ProjectWarning>) {
-        Self::read_toml(text, file, &SETTINGS)
+        let (config, warnings) = Self::read_toml(text, file, &SETTINGS);
+        (config.unwrap_or_default(), warnings)
     }
 
     /// Takes an editor's settings, as [`Config::read_json`] reads them.
@@ -28,17 +29,19 @@ impl Config {
 
     /// Reads the text of a `bellwether.toml`. `file` only names it in the warnings.
     ///
-    /// Unknown keys and wrong values are warnings with their line, and are left unset; a file that is not TOML is one warning.
-    pub fn read_toml(text: &str, file: &Path, settings: &Settings) -> (Self, Vec<ProjectWarning>) {
+    /// Unknown keys and wrong values are warnings with their line, and are left unset; a file that is not TOML is one warning
+    /// and `None`.
+    pub fn read_toml(text: &str, file: &Path, settings: &Settings) -> (Option<Self>, Vec<ProjectWarning>) {
         let mut reader = Reader::new(Some(file), settings);
-        match DocumentNode::from_toml(text) {
-            Ok(node) => reader.table(&node, ""),
+        let document = DocumentNode::from_toml(text);
+        match &document {
+            Ok(node) => reader.table(node, ""),
             Err((line, message)) => {
                 let message = format!("is not valid TOML: {message}; no setting of this file is in force until it is");
-                reader.warn(Some(line), message);
+                reader.warn(Some(*line), message);
             }
         }
-        (reader.config, capped(reader.warnings))
+        (document.is_ok().then_some(reader.config), capped(reader.warnings))
     }
 
     /// Takes an editor's settings: nested (`{"budget": {"seconds": 5}}`), flat (`{"budget.seconds": 5}`), with or without the

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 /// Reads TOML; gives the config and the warnings as `line: message`.
 fn toml(text: &str) -> (Config, Vec<String>) {
-    let (config, warnings) = Config::read_toml(text, Path::new("/p/bellwether.toml"), &SETTINGS);
+    let (config, warnings) = Config::from_toml(text, Path::new("/p/bellwether.toml"));
     assert!(warnings.iter().all(|w| w.file.as_deref() == Some(Path::new("/p/bellwether.toml"))));
     (config, warnings.into_iter().map(|w| format!("{}: {}", w.line.unwrap_or(0), w.message)).collect())
 }
