@@ -121,7 +121,7 @@ fn effective_calls(session: &Session) -> BTreeSet<Called> {
     let mut executor = harness.executor();
     executor.set_detailed(true);
     let mut called = BTreeSet::new();
-    for sequence in session.corpus_for(harness).into_sequences() {
+    for sequence in session.hand_over_corpus(harness).into_sequences() {
         harness.run(&mut executor, &sequence, |step| {
             if has_effect(step) {
                 let calls = step.executor.observation().calls.nodes().iter();

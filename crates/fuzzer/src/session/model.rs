@@ -594,8 +594,9 @@ impl Session {
         self.findings.take()
     }
 
-    /// The corpus of a session that has ended, for the interface of other code.
-    pub fn corpus_for(&self, next: &Harness) -> InheritedCorpus {
+    /// The corpus of a session that has ended, for the interface of other code. To free the earlier builds, the session drops the spare
+    /// sequences that it has inherited and not converted yet.
+    pub fn hand_over_corpus(&self, next: &Harness) -> InheritedCorpus {
         let adaptation = Adaptation::between(&self.harness.calls, &next.calls);
         InheritedCorpus::new(self.shared.shared(), self.shared.replays.hand_over(), adaptation)
     }

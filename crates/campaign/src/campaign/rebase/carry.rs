@@ -82,7 +82,7 @@ impl Rebase<'_> {
         let (reach, near_edit) = before.shared.reach().rebased(&harness, &adaptation);
         let unaffected_tests = self.edited_code(&before.harness).unaffected_tests(before, &harness);
         let relevance = Relevance { unaffected_tests, is_corpus_unaffected: near_edit.is_empty() };
-        let replays = ReplayQueue::of(near_edit).followed_by(before.corpus_for(&harness));
+        let replays = ReplayQueue::of(near_edit).followed_by(before.hand_over_corpus(&harness));
         let is_edited = harness.code().iter().any(|id| !change.changed_in(*id).is_empty());
         // A test that is compiled again, or the via-IR build, replaces a session in the middle of its search.
         let goes_on = !is_edited && before.is_due_for_edit();

@@ -96,7 +96,7 @@ impl Rebase<'_> {
             if matches!(contract.lineage, Lineage::New)
                 && let Some(seed_source) = seed_sources.best_for(&contract.harness)
             {
-                let mut corpus = seed_source.corpus_for(&contract.harness).into_sequences();
+                let mut corpus = seed_source.hand_over_corpus(&contract.harness).into_sequences();
                 corpus.retain(|sequence| !sequence.transactions.is_empty());
                 contract.lineage = Lineage::Seeded(corpus, seed_source.findings_to_replay());
             }
