@@ -3,48 +3,63 @@
 
 use bellwether_evm::{
     code::{Line, Lines, Program, Stage},
-    evm::{BlockVisit, CallNode, Observation},
+    evm::{CallNode, Observation},
 };
 use bellwether_source::compile::{Build, ContractKind, SourceRange};
 use bellwether_syntax::Tree;
-use bellwether_world::harness::Harness;
+use bellwether_world::{harness::Harness, input::Sequence};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The functions and modifiers that a detailed run has entered.
-pub fn functions_run(harness: &Harness, observation: &Observation) -> BTreeSet<SourceRange> {
-    let ranges = own_ranges(harness, observation).flat_map(|(_, ranges)| ranges);
-    ranges.filter_map(|range| function_at(&harness.build, range)).collect()
+/// The functions and modifiers that the last step of a sequence enters.
+pub fn last_functions(harness: &Harness, sequence: &Sequence) -> BTreeSet<SourceRange> {
+    let lines = Lines::of(&harness.build, &harness.programs);
+    read_step(harness, sequence, 0, |observation| {
+        let ranges = own_ranges(harness, &lines, observation).flatten();
+        ranges.filter_map(|range| function_at(&harness.build, range)).collect()
+    })
+}
+
+/// Replays a sequence in detail, and reads the step that has `left` steps after it.
+pub(crate) fn read_step<T: Default>(
+    harness: &Harness,
+    sequence: &Sequence,
+    left: usize,
+    read: impl Fn(&Observation) -> T,
+) -> T {
+    let mut executor = harness.executor();
+    executor.set_detailed(true);
+    let mut result = T::default();
+    harness.run(&mut executor, sequence, |step| {
+        if step.left == left {
+            result = read(step.executor.observation());
+        }
+    });
+    result
 }
 
 /// The lines of a detailed run, block by block.
 pub(crate) fn lines_run(harness: &Harness, observation: &Observation) -> Vec<Line> {
     let lines = Lines::of(&harness.build, &harness.programs);
-    let start = |(source, span): &SourceRange| (*source, harness.build.source(*source).lines.line(span.start));
-    let mut run = Vec::new();
-    for (visit, ranges) in own_ranges(harness, observation) {
-        let own = BTreeSet::from_iter(ranges.iter().map(start));
-        run.extend(lines.of_block(visit.program, visit.block).into_iter().filter(|line| own.contains(line)));
-    }
-    run
+    own_ranges(harness, &lines, observation).flat_map(|ranges| lines.of_ranges(ranges)).collect()
 }
 
-/// Each block that ran, with its source ranges outside the functions that cannot have run.
-fn own_ranges<'a>(
-    harness: &'a Harness,
-    observation: &'a Observation,
-) -> impl Iterator<Item = (&'a BlockVisit, Vec<SourceRange>)> {
-    let selectors = BTreeSet::from_iter(observation.calls.nodes().iter().filter_map(CallNode::selector));
+/// For each block that ran, its source ranges outside the functions that cannot have run.
+fn own_ranges(
+    harness: &Harness,
+    lines: &Lines<'_>,
+    observation: &Observation,
+) -> impl Iterator<Item = Vec<SourceRange>> {
+    let calls = &observation.calls;
+    let selectors = (!calls.lacks_calls()).then(|| calls.nodes().iter().filter_map(CallNode::selector).collect());
     let mut of_programs = BTreeMap::new();
     observation.blocks.iter().map(move |visit| {
-        let program = harness.programs.get(visit.program);
-        let instructions = program.instructions_of(program.block(visit.block));
-        let mut ranges = Vec::from_iter(instructions.iter().filter_map(|instruction| program.range(instruction.pc)));
+        let mut ranges = Vec::from_iter(lines.ranges(visit.program, visit.block));
         ranges.dedup();
-        let find = || reachable_functions(&harness.build, program, &selectors);
+        let find = || reachable_functions(&harness.build, harness.programs.get(visit.program), selectors.as_ref()?);
         if let Some(reachable) = of_programs.entry(visit.program).or_insert_with(find) {
             ranges.retain(|range| function_at(&harness.build, *range).is_none_or(|it| reachable.contains(&it)));
         }
-        (visit, ranges)
+        ranges
     })
 }
 
@@ -60,9 +75,7 @@ fn reachable_functions(
         return None;
     }
     let view = build.semantics().view(contract);
-    let selected = selectors.iter().filter_map(|selector| view.selected(*selector).first().copied());
-    let special = ["fallback", "receive"].into_iter().filter_map(|label| view.special_function(label));
-    let reachable = view.reachable(selected.map(|range| view.semantics.at(range)).chain(special));
+    let reachable = view.may_run(view.entry_points(selectors.iter().copied()).map(|(_, function)| function));
     (!reachable.is_empty()).then(|| reachable.into_iter().filter_map(Tree::range).collect())
 }
 

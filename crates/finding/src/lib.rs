@@ -55,7 +55,7 @@ mod turning_point;
 
 pub use self::{
     annotation::failed_clause,
-    code_run::functions_run,
+    code_run::last_functions,
     compared::{Compared, ComparedValue, Comparison},
     distinct::distinct,
     escape::{code_span, escape_markdown, escape_terminal},

@@ -2,7 +2,7 @@
 //! them just lead to the check.
 
 use super::{
-    code_run::lines_run,
+    code_run::{lines_run, read_step},
     model::{Finding, Suspect},
 };
 use bellwether_evm::{code::Line, evm::Status};
@@ -46,14 +46,7 @@ impl Finding {
         let call = turning_point
             .or_else(|| (0..last).rev().take(MAX_TRIED).find(|call| self.passes_without(*call, &mut oracles)))?;
 
-        let mut executor = self.harness.executor();
-        executor.set_detailed(true);
-        let mut lines = Vec::new();
-        self.harness.run(&mut executor, &self.sequence, |step| {
-            if step.left == last - call {
-                lines = lines_run(&self.harness, step.executor.observation());
-            }
-        });
+        let lines = read_step(&self.harness, &self.sequence, last - call, |run| lines_run(&self.harness, run));
         let callees = production_callees(&self.harness.build, &lines);
         Some(Suspect { call, is_turning_point: turning_point.is_some(), lines, callees })
     }

@@ -169,6 +169,16 @@ contract Pool {
 
 #[test]
 fn an_edit_is_not_blamed_for_an_old_failure_that_is_found_after_it() {
+    assert_only_the_breaking_edit_is_marked("optimizer = false");
+}
+
+/// `raiseRight` returns through a block of `raiseLeft`.
+#[test]
+fn an_edit_is_not_blamed_for_a_block_that_the_optimizer_shares() {
+    assert_only_the_breaking_edit_is_marked("optimizer = true");
+}
+
+fn assert_only_the_breaking_edit_is_marked(setting: &str) {
     let source = "pragma solidity ^0.8.20;
 contract Counts {
     uint left; uint right;
@@ -177,9 +187,8 @@ contract Counts {
     function wasBroken() external view { assert(left == 0); }
     function isBrokenNow() external view { assert(right % 2 == 0); }
 }";
-    // With the optimizer, `raiseRight` returns through a block of `raiseLeft`.
     let project =
-        Project::files(&[("src/Counts.sol", source), ("foundry.toml", "[profile.default]\noptimizer = true")]);
+        Project::files(&[("src/Counts.sol", source), ("foundry.toml", &format!("[profile.default]\n{setting}"))]);
     let mut options = project.options();
     options["diff.enabled"] = json!(true);
     options["run"] = json!("manual");

@@ -39,7 +39,11 @@ impl<'a> Lines<'a> {
     /// The lines on which the block's source ranges start, in order. Includes function headers, but not contract
     /// headers.
     pub fn of_block(&self, program: ProgramId, block: BlockId) -> Vec<Line> {
-        let mut ranges = Vec::from_iter(self.ranges(program, block));
+        self.of_ranges(self.ranges(program, block).collect())
+    }
+
+    /// Like [`of_block`](Self::of_block), for some of a block's ranges.
+    pub fn of_ranges(&self, mut ranges: Vec<(SourceId, Span)>) -> Vec<Line> {
         ranges.dedup();
         ranges.retain(|range| self.width(*range) != Some(Width::Contract));
         let mut lines: Vec<Line> = ranges.into_iter().map(|range| self.start(range)).collect();
@@ -78,7 +82,7 @@ impl<'a> Lines<'a> {
     }
 
     /// The ranges of a block's instructions.
-    fn ranges(&self, id: ProgramId, block: BlockId) -> impl Iterator<Item = (SourceId, Span)> {
+    pub fn ranges(&self, id: ProgramId, block: BlockId) -> impl Iterator<Item = (SourceId, Span)> {
         let program = self.programs.get(id);
         program.instructions_of(program.block(block)).iter().filter_map(|instruction| program.range(instruction.pc))
     }

@@ -109,6 +109,7 @@ pub struct CallTree {
     pub unvalidated: Option<Arc<BTreeSet<String>>>,
     /// Whether this transaction skipped one.
     pub skips_validation: bool,
+    lacks_calls: bool,
     accesses: usize,
     logs: usize,
     bytes: usize,
@@ -118,6 +119,11 @@ impl CallTree {
     /// The calls in pre-order.
     pub fn nodes(&self) -> &[CallNode] {
         &self.nodes
+    }
+
+    /// Whether calls were left out because the tree was full.
+    pub fn lacks_calls(&self) -> bool {
+        self.lacks_calls
     }
 
     /// Whether a call's effects persist: neither it nor an ancestor failed.
@@ -151,6 +157,7 @@ impl CallTree {
         self.constructors.clear();
         self.events.clear();
         self.failed_assertion = None;
+        self.lacks_calls = false;
         (self.unvalidated, self.skips_validation) = (None, false);
         (self.accesses, self.logs, self.bytes) = (0, 0, 0);
     }
@@ -163,6 +170,7 @@ impl CallTree {
     /// Records the start of a call. `None` if the tree is full.
     pub(super) fn open(&mut self, call: CallNode) -> Option<usize> {
         if self.nodes.len() >= MAX_CALLS || !self.has_room_for(call.input.len()) {
+            self.lacks_calls = true;
             return None;
         }
         self.bytes += call.input.len();
@@ -264,6 +272,7 @@ mod tests {
             tree.add_log(0, &log);
         }
         assert_eq!(tree.nodes().len(), MAX_CALLS);
+        assert!(tree.lacks_calls());
         assert_eq!((tree.nodes()[0].storage.len(), tree.nodes()[0].logs.len()), (MAX_ACCESSES, MAX_LOGS));
 
         tree.clear();

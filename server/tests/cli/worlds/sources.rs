@@ -138,6 +138,24 @@ fn code_that_the_optimizer_shares_with_a_mock_does_not_lower_a_finding() {
 }
 
 #[test]
+fn a_mock_function_that_runs_through_a_stored_pointer_lowers_a_finding() {
+    let source = "pragma solidity ^0.8.24;
+        abstract contract C { uint n; function(uint) internal returns (uint) rate;
+            function add(uint m) external { n = rate(m); assert(n != 77); } }";
+    let test = "pragma solidity ^0.8.24; import '../src/C.sol';
+        contract Open is C { constructor() { rate = plusOne; }
+            function plusOne(uint m) internal pure returns (uint) { return m + 1; } }
+        contract CTest { Open c; function setUp() public { c = new Open(); } function test_it() public {} }";
+    for setting in ["optimizer = false", "optimizer = true"] {
+        let settings = format!("[profile.default]\n{setting}");
+        let files = [("foundry.toml", &*settings), ("src/C.sol", source), ("test/C.t.sol", test)];
+        let found = findings(&Project::files(&files));
+        let failure = found.iter().find(|it| it["oracle"] == "assertion").unwrap();
+        assert_eq!(failure["severity"], "information", "{setting}");
+    }
+}
+
+#[test]
 fn a_test_world_is_fuzzed_through_its_proxy_and_not_a_spare_implementation() {
     let source = "contract C { uint code; uint n;
             function open(uint key) external { require(uint64(bytes8(sha256(abi.encode(key)))) == 0x5fa7187e9f37414b); code = key; }

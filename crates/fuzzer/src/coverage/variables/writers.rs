@@ -33,14 +33,11 @@ struct Use {
 impl<'a> Writers<'a> {
     pub(super) fn of(build: &'a Build, contract: &'a Contract) -> Self {
         let view = build.semantics().view(contract);
-        let special =
-            ["fallback", "receive"].into_iter().filter_map(|label| Some((None, view.special_function(label)?)));
         let selectors = contract.abi.functions().map(|function| function.selector().0);
-        let external = selectors
-            .filter_map(|selector| Some((Some(selector), view.semantics.at(*view.selected(selector).first()?))));
         let mut callees = HashMap::new();
         let mut entries = Vec::from_iter(
-            special.chain(external).map(|(entry, function)| (entry, view.reachable_with([function], &mut callees))),
+            view.entry_points(selectors)
+                .map(|(entry, function)| (entry, view.reachable_with([function], &mut callees))),
         );
         entries.sort_by_key(|(entry, _)| *entry);
         Self { build, view, entries, accesses: RefCell::default() }

@@ -1,7 +1,7 @@
 //! A contract that is fuzzed through a test's mock is not blamed for what the mock adds.
 
 use crate::session::sessions::{is_test_code, stands_in_for_base};
-use bellwether_finding::{Confirmed, functions_run};
+use bellwether_finding::{Confirmed, last_functions};
 use bellwether_oracle::oracle::traits;
 use bellwether_source::{
     compile::{Semantics, SourceRange},
@@ -9,7 +9,6 @@ use bellwether_source::{
 };
 use bellwether_syntax::{Syntax, Tree};
 use bellwether_world::harness::HarnessKind;
-use std::collections::BTreeSet;
 
 /// Whether the finding's contract stands in for its base, and the finding may depend on the mock: it lies there, calls
 /// one of the mock's functions, or ends with a call that runs one, such as an empty hook. A token standard must hold in
@@ -39,24 +38,13 @@ pub(super) fn needs_mock(confirmed: &Confirmed, products: &Products) -> bool {
     let place = confirmed.violation.place;
     is_added((place.source, place.span))
         || called.into_iter().any(is_added)
-        || last_functions(confirmed).into_iter().any(|function| is_added(function) || calls_added(function))
+        || last_functions(harness, &confirmed.sequence)
+            .into_iter()
+            .any(|function| is_added(function) || calls_added(function))
 }
 
 /// Whether a function may write storage itself, apart from the functions that it calls.
 fn may_write<'a>(semantics: &Semantics<'a>, function: Tree<'a>) -> bool {
     semantics.accesses(function).iter().any(|access| access.write.is_some())
         || function.descendants().any(|node| matches!(node.syntax(), Syntax::Assembly(_)))
-}
-
-/// The functions and modifiers that the finding's last step runs.
-fn last_functions(confirmed: &Confirmed) -> BTreeSet<SourceRange> {
-    let mut executor = confirmed.harness.executor();
-    executor.set_detailed(true);
-    let mut functions = BTreeSet::new();
-    confirmed.harness.run(&mut executor, &confirmed.sequence, |step| {
-        if step.left == 0 {
-            functions = functions_run(&confirmed.harness, step.executor.observation());
-        }
-    });
-    functions
 }

@@ -47,6 +47,17 @@ impl<'a> ContractView<'a> {
         self.members().find(|member| member.as_function().is_some_and(|function| function.label() == label))
     }
 
+    /// The `fallback` and `receive` functions, and the functions that these selectors call, each with its selector.
+    pub fn entry_points(
+        &self,
+        selectors: impl IntoIterator<Item = [u8; 4]>,
+    ) -> impl Iterator<Item = (Option<[u8; 4]>, Tree<'a>)> {
+        let special =
+            ["fallback", "receive"].into_iter().filter_map(|label| Some((None, self.special_function(label)?)));
+        let selected = |selector| Some((Some(selector), self.semantics.at(*self.selected(selector).first()?)));
+        special.chain(selectors.into_iter().filter_map(selected))
+    }
+
     /// The functions or modifiers that a name, an invocation or a user-defined operator runs on the contract's storage. Empty for
     /// any other node, and for a function of another contract.
     pub fn targets(&self, node: Tree<'a>) -> Vec<Tree<'a>> {
@@ -66,6 +77,17 @@ impl<'a> ContractView<'a> {
     /// `roots`, followed by the functions and modifiers that they call or take a pointer to, directly or not.
     pub fn reachable(&self, roots: impl IntoIterator<Item = Tree<'a>>) -> Vec<Tree<'a>> {
         self.reachable_with(roots, &mut HashMap::new())
+    }
+
+    /// Like `reachable`, but a call through a pointer may run any function that the contract takes a pointer to, since an earlier
+    /// transaction may have stored it.
+    pub fn may_run(&self, roots: impl IntoIterator<Item = Tree<'a>>) -> Vec<Tree<'a>> {
+        let reached = self.reachable(roots);
+        let is_pointer_call = |node: Tree<'a>| node.is_callee() && runs_in_place(node) && self.targets(node).is_empty();
+        if !reached.iter().flat_map(|code| code.descendants()).any(is_pointer_call) {
+            return reached;
+        }
+        self.reachable(reached.into_iter().chain(self.pointer_targets(&self.reachable_functions())))
     }
 
     /// The contract's functions, and all that they reach.
@@ -97,9 +119,12 @@ impl<'a> ContractView<'a> {
 
     /// Whether the contract or some other code takes a pointer to a function.
     pub fn takes_pointer_to(&self, function: Tree<'a>, other_code: &[Tree<'a>]) -> bool {
+        self.pointer_targets(other_code).contains(&function)
+    }
+
+    fn pointer_targets(&self, other_code: &[Tree<'a>]) -> Vec<Tree<'a>> {
         let nodes = self.bases.iter().chain(other_code).flat_map(|code| code.descendants());
-        let mut values = nodes.filter(|node| runs_in_place(*node) && !node.is_callee());
-        values.any(|value| self.targets(value).contains(&function))
+        nodes.filter(|node| runs_in_place(*node) && !node.is_callee()).flat_map(|value| self.targets(value)).collect()
     }
 
     /// The override that runs where `name` refers to `function`.
