@@ -118,7 +118,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     }
     let forks = bellwether_fork::fork::usage();
     forks.iter().for_each(|usage| output::note(&format!("note: {usage}")));
-    if forks.is_empty() && arguments.fork.has_url() {
+    // An error, such as a state file that cannot be read, already says why nothing ran.
+    if forks.is_empty() && arguments.fork.has_url() && report.errors.is_empty() {
         output::note(
             "warning: nothing ran on the fork; `--fork-url` applies to tests, harnesses and the contracts that they deploy",
         );

@@ -68,7 +68,7 @@ fn markdown(view: &View, number: u64, facts: &Facts) -> String {
     let mut text = if facts.call.is_empty() {
         String::new()
     } else {
-        format!("Seen with {}  \n", escape_markdown(&facts.example()))
+        format!("Example: {}  \n", escape_markdown(&facts.example()))
     };
     for fact in &facts.facts {
         let (topic, id) = (fact.topic.name(), id(number, fact));
