@@ -455,6 +455,11 @@ impl FuzzedProject {
         self.queue.compiling() || self.queue.has_pending() || is_incomplete && !self.is_active()
     }
 
+    /// Whether the search has ended before the builder, so that its results are not shown yet.
+    pub(super) fn awaits_results(&self) -> bool {
+        self.quiet && self.queue.busy()
+    }
+
     /// Whether the build is done and its contracts are being deployed.
     pub(super) fn is_deploying(&self) -> bool {
         self.is_rebasing && self.queue.busy()

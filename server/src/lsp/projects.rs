@@ -378,6 +378,8 @@ impl Projects {
             ServerState::Error
         } else if any(FuzzedProject::waits_to_be_asked) {
             ServerState::Paused
+        } else if any(FuzzedProject::awaits_results) {
+            ServerState::Fuzzing
         } else {
             ServerState::Quiet
         }
