@@ -5,7 +5,7 @@ use crate::{
     support::poll::poll_until,
 };
 use serde_json::{Value, json};
-use std::{collections::BTreeMap, fs, path::Path};
+use std::{fs, path::Path};
 
 const FILE: &str = "src/Till.sol";
 const TILL: &str = "pragma solidity ^0.8.20;
@@ -58,12 +58,28 @@ fn damage(folder: &Path, change: &dyn Fn(Vec<u8>) -> Vec<u8>) -> usize {
     each.sum()
 }
 
+/// Starts a server whose compiler runs a shell command before it exits, and has no stored outputs.
+#[cfg(unix)]
+fn with_delayed_solc(project: &Project, capabilities: Value, delay: &str) -> Client {
+    use std::os::unix::fs::PermissionsExt;
+    let version = crate::client::project::newest_compiler().0;
+    let real = crate::support::forge::solc_executable(version.split('+').next().unwrap());
+    let (solc, mut options) = (project.path("solc.sh"), project.options());
+    project.write("solc.sh", &format!("#!/bin/sh\n{real:?} \"$@\"\n{delay}\n"));
+    fs::set_permissions(&solc, fs::Permissions::from_mode(0o755)).unwrap();
+    (options["solc"], options["trusted"]) = (json!(solc), json!(true));
+    let mut client = Client::start_with(|command| _ = command.env_remove("BELLWETHER_SOLC_OUTPUTS"));
+    client.initialize(capabilities, Some(&project.root()), options);
+    client.notify("initialized", json!({}));
+    client
+}
+
+#[cfg(unix)]
 #[test]
 fn the_log_has_a_timeline_that_sets_solc_apart() {
     let project = till();
-    // A stored output would take no time.
-    let client = Client::start_with(|command| _ = command.env_remove("BELLWETHER_SOLC_OUTPUTS"));
-    let mut client = client.initialized(&project.root(), project.options());
+    // On a busy machine, a quick compiler can answer before the server waits for it.
+    let mut client = with_delayed_solc(&project, crate::client::vscode(), "sleep 1");
     wait_for(&mut client, 1, "passed");
     client.save(&project.path(FILE), &with_fee("2"));
     wait_for(&mut client, 1, "failed");
@@ -71,7 +87,8 @@ fn the_log_has_a_timeline_that_sets_solc_apart() {
     for answer in ["build", "finding", "tests"] {
         let line = log.split_once(": saved ").and_then(|it| it.1.split_once(&format!("timeline until={answer} ")));
         let fields = line.expect(&log).1.lines().next().unwrap().split(' ').map(|it| it.split_once('=').unwrap());
-        let times: BTreeMap<_, u64> = fields.map(|(name, it)| (name, it.replace("ms", "").parse().unwrap())).collect();
+        let times: std::collections::BTreeMap<_, u64> =
+            fields.map(|(name, it)| (name, it.replace("ms", "").parse().unwrap())).collect();
         assert!(times.keys().eq(&["analysis", "compile", "link", "own", "plan", "replay", "solc", "tests", "total"]));
         assert!(times["solc"] > 0 && times["total"] - times["solc"] - times["own"] <= 1, "{times:?}");
         assert!(times["compile"] + times["link"] + times["plan"] <= times["own"], "{times:?}");
@@ -167,21 +184,13 @@ fn two_thousand_tests_follow_an_edit_while_requests_are_answered() {
 #[cfg(unix)]
 #[test]
 fn a_branch_switch_during_a_compilation_discards_its_verdicts() {
-    use std::os::unix::fs::PermissionsExt;
-    let version = crate::client::project::newest_compiler().0;
-    let real = crate::support::forge::solc_executable(version.split('+').next().unwrap());
     for watches_files in [true, false] {
         let project = till();
-        let (solc, gate, waits) = (project.path("solc.sh"), project.path("gate"), project.path("waits"));
+        let (gate, waits) = (project.path("gate"), project.path("waits"));
         let wait = format!("while [ -e {gate:?} ]; do : >{waits:?}; sleep 0.05; done");
-        project.write("solc.sh", &format!("#!/bin/sh\n{real:?} \"$@\"\n{wait}\n"));
-        fs::set_permissions(&solc, fs::Permissions::from_mode(0o755)).unwrap();
-        let (mut capabilities, mut options) = (crate::client::vscode(), project.options());
+        let mut capabilities = crate::client::vscode();
         capabilities["workspace"]["didChangeWatchedFiles"]["dynamicRegistration"] = json!(watches_files);
-        (options["solc"], options["trusted"]) = (json!(solc), json!(true));
-        let mut client = Client::start_with(|command| _ = command.env_remove("BELLWETHER_SOLC_OUTPUTS"));
-        client.initialize(capabilities, Some(&project.root()), options);
-        client.notify("initialized", json!({}));
+        let mut client = with_delayed_solc(&project, capabilities, &wait);
         wait_for(&mut client, 1, "passed");
 
         fs::write(&gate, "").unwrap();
