@@ -40,7 +40,7 @@ pub(crate) fn call_site(trace: &SourceTrace, place: Place) -> Option<Place> {
     Some(Place { source, span, kind: PlaceKind::Span })
 }
 
-fn innermost_own_call(build: &Build, frame: &Frame) -> Option<SourceRange> {
+pub(super) fn innermost_own_call(build: &Build, frame: &Frame) -> Option<SourceRange> {
     let mut callee_name = "";
     for callee in frame.ancestors() {
         // The call of an account has the name of the function that it enters.
