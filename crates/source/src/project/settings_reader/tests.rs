@@ -7,9 +7,12 @@ use std::collections::BTreeMap;
 
 /// Reads TOML; gives the config and the warnings as `line: message`.
 fn toml(text: &str) -> (Config, Vec<String>) {
-    let (config, warnings) = Config::from_toml(text, Path::new("/p/bellwether.toml"));
+    let (config, warnings) = Config::read_toml(text, Path::new("/p/bellwether.toml"), &SETTINGS);
     assert!(warnings.iter().all(|w| w.file.as_deref() == Some(Path::new("/p/bellwether.toml"))));
-    (config, warnings.into_iter().map(|w| format!("{}: {}", w.line.unwrap_or(0), w.message)).collect())
+    (
+        config.unwrap_or_default(),
+        warnings.into_iter().map(|w| format!("{}: {}", w.line.unwrap_or(0), w.message)).collect(),
+    )
 }
 
 fn json(value: serde_json::Value) -> (Config, Vec<String>) {
