@@ -40,7 +40,12 @@ pub(crate) fn call_site(trace: &SourceTrace, place: Place) -> Option<Place> {
     Some(Place { source, span, kind: PlaceKind::Span })
 }
 
-pub(super) fn innermost_own_call(build: &Build, frame: &Frame) -> Option<SourceRange> {
+/// The call that leads to a frame, if it stands after `site`. An inlined call leaves the statement before it in the trace.
+pub(super) fn inlined_call_after(build: &Build, frame: &Frame, (source, site): SourceRange) -> Option<SourceRange> {
+    innermost_own_call(build, frame).filter(|(call_source, call)| *call_source == source && call.start >= site.end)
+}
+
+fn innermost_own_call(build: &Build, frame: &Frame) -> Option<SourceRange> {
     let mut callee_name = "";
     for callee in frame.ancestors() {
         // The call of an account has the name of the function that it enters.

@@ -1,7 +1,7 @@
 //! The cause of a failure in a few [`CauseLine`]s: where it fails and with which values, and where those values were written.
 
 use super::{
-    backtrace::{innermost_own_call, is_installed, sites},
+    backtrace::{inlined_call_after, is_installed, sites},
     run::TracedRun,
 };
 use crate::{model::Finding, story::sender, trace_values::CauseLine};
@@ -154,11 +154,7 @@ impl TracedRun<'_> {
             }
             _ => step.range.map(|statement| format!(": `{}`", self.code(statement))).unwrap_or_default(),
         };
-        // An inlined call leaves the statement before it in the trace.
-        let own_call = innermost_own_call(&self.trace.build, &step.frame);
-        let own_site = own_site.map(|site| {
-            own_call.filter(|(source, call)| *source == site.0 && call.start >= site.1.end).unwrap_or(site)
-        });
+        let own_site = own_site.map(|site| inlined_call_after(&self.trace.build, &step.frame, site).unwrap_or(site));
         let called_from = own_site.map(|site| self.line("called from ", site, format!(": `{}`", self.code(site))));
         [self.line("reverts at ", range, why)].into_iter().chain(called_from).collect()
     }
