@@ -64,10 +64,13 @@ fn with_delayed_solc(project: &Project, capabilities: Value, delay: &str) -> Cli
     use std::os::unix::fs::PermissionsExt;
     let version = crate::client::project::newest_compiler().0;
     let real = crate::support::forge::solc_executable(version.split('+').next().unwrap());
-    let (solc, mut options) = (project.path("solc.sh"), project.options());
+    let solc = project.path("solc.sh");
     project.write("solc.sh", &format!("#!/bin/sh\n{real:?} \"$@\"\n{delay}\n"));
     fs::set_permissions(&solc, fs::Permissions::from_mode(0o755)).unwrap();
-    (options["solc"], options["trusted"]) = (json!(solc), json!(true));
+
+    let mut options = project.options();
+    options["solc"] = json!(solc);
+    options["trusted"] = json!(true);
     let mut client = Client::start_with(|command| _ = command.env_remove("BELLWETHER_SOLC_OUTPUTS"));
     client.initialize(capabilities, Some(&project.root()), options);
     client.notify("initialized", json!({}));
@@ -186,7 +189,8 @@ fn two_thousand_tests_follow_an_edit_while_requests_are_answered() {
 fn a_branch_switch_during_a_compilation_discards_its_verdicts() {
     for watches_files in [true, false] {
         let project = till();
-        let (gate, waits) = (project.path("gate"), project.path("waits"));
+        let gate = project.path("gate");
+        let waits = project.path("waits");
         let wait = format!("while [ -e {gate:?} ]; do : >{waits:?}; sleep 0.05; done");
         let mut capabilities = crate::client::vscode();
         capabilities["workspace"]["didChangeWatchedFiles"]["dynamicRegistration"] = json!(watches_files);
