@@ -23,11 +23,13 @@ use std::{
     sync::Arc,
 };
 
-const RELEASES: [&str; 7] = ["4b5604b", "5b796c7", "82cbfae", "5e34eea8", "ba83c839", "95989edc", "743a1c45"];
+const RELEASES: [&str; 8] =
+    ["4b5604b", "5b796c7", "82cbfae", "5e34eea8", "ba83c839", "95989edc", "743a1c45", "95c7fddc"];
 /// The index of the first release with samples of signatures, callbacks with several calls, a fleet and accepted behaviour.
 const FULLY_SAMPLED: usize = 2;
 /// The samples with test steps, annotation findings and generated tests.
-const WITH_TESTS: [&str; 4] = ["5e34eea8-tests", "ba83c839-tests", "95989edc-tests", "743a1c45-tests"];
+const WITH_TESTS: [&str; 5] =
+    ["5e34eea8-tests", "ba83c839-tests", "95989edc-tests", "743a1c45-tests", "95c7fddc-tests"];
 /// The samples with a recording, and with a corpus and a finding in its world.
 const WITH_RECORDING: [&str; 2] = ["ba83c839-recording", "95989edc-recording"];
 /// The sample with gas limits, proxies and sequences of 65 calls.
@@ -348,7 +350,7 @@ fn stored_test_steps_run_without_their_test() {
 #[test]
 fn generated_tests_can_be_extended_and_pass_after_the_fix() {
     // Before 95989edc, a generated contract also ran the test that it inherited.
-    for (project, tests) in WITH_TESTS.map(sample).into_iter().zip([5, 5, 4, 4]) {
+    for (project, tests) in WITH_TESTS.map(sample).into_iter().zip([5, 5, 4, 4, 4]) {
         project.add_copy(&project.path("generated"), "test");
         let output = run(&project, "test findings", 0);
         assert_eq!([" is already in ", " written to "].map(|words| output.matches(words).count()), [2, 1], "{output}");

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # `record.sh COMMIT EXECUTABLE` records what a release writes and accepts, for `cli/compatibility.rs`. Needs jq.
 # The folder COMMIT holds the release's bellwether.toml, and any sources to add to those of `project`.
-# Since 5e34eea8, the project COMMIT-tests is recorded too. So is each of these folders, if it exists: COMMIT-mutants; COMMIT-inputs;
+# Since 5e34eea8, the project COMMIT-tests is recorded too. So is each of these folders, if it exists: COMMIT-mutants; COMMIT-inputs; COMMIT-formats;
 # COMMIT-recording, which needs the node_modules of Hardhat 2's test in HARDHAT_MODULES; COMMIT-fork, which needs anvil and curl.
 set -euo pipefail
 executable=$(realpath "$2")
@@ -101,6 +101,18 @@ if [ -d "$release-inputs" ]; then
     --out report.json --corpus corpus --findings findings || [ $? = 1 ]
   "$executable" fuzz . --workers 1 --seed 1 --executions 30000 --join ./shared >/dev/null || [ $? = 1 ]
   find shared -mindepth 1 -maxdepth 1 ! -name 1 -exec rm -rf {} +
+fi
+
+# Sealed secrets, calls that share a transaction, and a named acceptance. The secret is made up.
+if [ -d "$release-formats" ]; then
+  cd "$release-formats"
+  rm -rf corpus findings
+  SAFE_CODE=0x$(printf 'made up' | sha256sum | cut -d' ' -f1) "$executable" fuzz . --trust --workers 1 --seed 1 --executions 3000 \
+    --format json --out report.json --corpus corpus --findings findings || [ $? = 1 ]
+  cd "$work/fees"
+  sed -i 's/fee = to;/fee = to + 1;/' Fees.sol
+  "$executable" accept Fees.sol:"$(grep -n 'fee = to' Fees.sol | cut -d: -f1)" "the fee is one more"
+  cp Fees.sol "$release-formats/accepted.txt"
 fi
 
 # A recording, and a corpus and findings in its worlds.

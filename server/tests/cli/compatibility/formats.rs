@@ -93,3 +93,32 @@ fn a_newer_finding_in_a_corpus_is_kept_and_never_fixed() {
         assert_eq!(read(&file), json);
     }
 }
+
+#[test]
+fn findings_and_sequences_with_secrets_or_shared_transactions_replay() {
+    let project = sample("95c7fddc-formats");
+    project.write(".env", "SAFE_CODE=0x48168fa99cb7e014e77dbf4af79fc5b2a50caac8e820883ea7326f88bc713ac9");
+    let mut formats = BTreeSet::new();
+    for file in files(&project.path("findings")) {
+        run(&project, &format!("replay --trust findings/{}", file.file_name().unwrap().display()), 0);
+        formats.insert(read(&file)["format"].as_u64().unwrap());
+    }
+    assert_eq!(formats, [7, 8].into());
+
+    for file in files(&project.path("corpus")).iter().filter(|file| file.parent().unwrap().ends_with("findings")) {
+        fs::remove_file(file).unwrap();
+    }
+    assert!(files(&project.path("corpus")).iter().any(|file| read(file)["format"] == 4));
+    let report = fuzz(&project, "--trust --contract SafeTest --executions 30 --corpus corpus", 1);
+    assert_eq!(report["tests"]["failed"], 1);
+}
+
+#[test]
+fn a_named_acceptance_still_covers_its_change() {
+    let repository = crate::base::Repository::of(&[]);
+    repository.0.write("src/Fees.sol", &fs::read_to_string(super::recorded("accepted/Fees.sol")).unwrap());
+    repository.commit("");
+    repository.0.write("src/Fees.sol", &fs::read_to_string(super::recorded("95c7fddc-formats/accepted.txt")).unwrap());
+    let text = run(&repository.0, "check --workers 1 --seed 1", 0);
+    assert!(text.contains("accepted: src/Fees.sol"), "{text}");
+}

@@ -6,10 +6,11 @@ use bellwether_source::compile::project_folder;
 use serde_json::Value;
 
 /// Each sample, with the file of its cached verdicts.
-const SAMPLES: [(&str, &str); 3] = [
+const SAMPLES: [(&str, &str); 4] = [
     ("ba83c839-mutants", "mutants-1.json"),
     ("95989edc-mutants", "mutants-2.json"),
     ("743a1c45-mutants", "mutants-2.json"),
+    ("95c7fddc-mutants", "mutants-2.json"),
 ];
 
 fn mutate(project: &Project, options: &str) -> Value {
