@@ -57,15 +57,19 @@ impl<'a> Instances<'a> {
         self.blueprints.push(blueprint);
     }
 
-    /// Adds the contracts that the setup created. Returns the accounts without code that the harness stores, with their names.
+    /// Adds the contracts that the setup created or put in place. Returns the accounts without code that the harness stores, with their names.
     pub(in crate::world) fn add_made(&mut self, state: &Snapshot) -> Vec<(Address, String)> {
         let Choice { build, programs, .. } = self.choice;
         let harness = self.blueprints[0].contract().expect("a harness has no stand-ins");
         let names = names_in_storage(build, programs, harness, &self.instances[0], state);
-        let created: Vec<Address> = state.created().filter(|address| self.position(*address).is_none()).collect();
-        for address in created.into_iter().rev() {
+        let created = Vec::from_iter(state.created());
+        // `vm.etch` and `deployCodeTo` create nothing.
+        let placed = BTreeSet::from_iter(state.contracts().filter(|at| has_code_of_build(state, *at, build, programs)));
+        for address in created.into_iter().rev().chain(placed) {
             let named = names.get(&address);
-            if let Some(of) = contract_at(state, address, named.and_then(|(_, ty)| *ty), build, programs) {
+            if self.position(address).is_none()
+                && let Some(of) = contract_at(state, address, named.and_then(|(_, ty)| *ty), build, programs)
+            {
                 self.add(Blueprint::SetUp(of), address, named.map(|(name, _)| name.as_str()));
             }
         }
@@ -134,6 +138,12 @@ fn names_in_storage(
         names.entry(address).or_insert((variable.label.trim_matches('_').to_owned(), of));
     }
     names
+}
+
+/// Whether an account runs a contract of the build. A linked library is none.
+fn has_code_of_build(state: &Snapshot, address: Address, build: &Build, programs: &Programs) -> bool {
+    let recognised = programs.recognise(&state.code(address), Stage::Runtime);
+    recognised.first().is_some_and(|id| build.contract(programs.get(*id).contract).is_deployable())
 }
 
 /// The contract at an address, recognised by its code or by that of a clone's implementation. The `declared` type of
