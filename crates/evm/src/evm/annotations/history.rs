@@ -5,10 +5,11 @@ use crate::evm::{
     checker::{Checker, Pretence},
     hooks::Machine,
 };
-use alloy_primitives::{Address, B256, U256, b256, keccak256};
+use alloy_primitives::{Address, B256, KECCAK256_EMPTY, U256, b256, keccak256};
 use bellwether_source::spec::hook::ADDRESS;
 use revm::{
     JournalEntry,
+    bytecode::Bytecode,
     context::JournalTr,
     interpreter::{CallInputs, CallScheme},
 };
@@ -97,11 +98,15 @@ impl Checker {
         self.evaluation.pretence = Some(Pretence { account, start, observed, checkpoint, has_called: false });
     }
 
-    /// Turns the static call after [`pretend`](Self::pretend) into the account's own.
+    /// Turns the static call after [`pretend`](Self::pretend) into the account's own. The account accepts each payment in it:
+    /// to refuse ether is its own choice, and no fault of the contract.
     pub(super) fn redirect(&mut self, call: &mut CallInputs) {
-        if let Some(pretence) = self.evaluation.pretence.as_mut().filter(|pretence| !pretence.has_called) {
+        let Some(pretence) = &mut self.evaluation.pretence else { return };
+        if !pretence.has_called {
             pretence.has_called = true;
             (call.caller, call.scheme, call.is_static) = (pretence.account, CallScheme::Call, false);
+        } else if call.target_address == pretence.account && call.scheme == CallScheme::Call && call.input.is_empty() {
+            call.known_bytecode = (KECCAK256_EMPTY, Bytecode::default());
         }
     }
 
