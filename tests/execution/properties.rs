@@ -252,8 +252,8 @@ fn contracts_of_a_harness_are_called_only_with_all_contracts() {
     check(
         &mut with("//- echidna.yaml\nallContracts: true\n"),
         expect![[r#"
+        error[assertion] src/A.sol:8: assertion can fail: counter.add(4), isFew()
         error[property] src/A.sol:7: property can be broken: counter.add(4), echidna_few()
-        information[assertion] src/A.sol:8: assertion can fail: counter.add(4), isFew()
     "#]],
     );
 }

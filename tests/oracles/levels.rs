@@ -65,9 +65,9 @@ fn an_overflow_that_the_owner_must_sign_is_information() {
 }
 
 #[test]
-fn an_assert_about_the_sender_is_information_even_if_that_sender_has_no_ether() {
+fn an_assert_about_the_sender_is_an_error_even_if_that_sender_has_no_ether() {
     let source = "contract A { receive() external payable { assert(msg.sender == address(0xbeef)); } }";
-    check(source, "alice: receive{value: 1}()", "information[assertion]", "Use `require` for that.");
+    check(source, "alice: receive{value: 1}()", "error[assertion]", "These calls make the assertion fail.");
 }
 
 #[test]

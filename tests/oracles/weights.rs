@@ -134,15 +134,15 @@ fn an_assertion_on_an_argument_is_an_error() {
 }
 
 #[test]
-fn an_assertion_used_as_access_control_is_information() {
+fn an_assertion_on_the_sender_is_an_error() {
     check_contract(
         "contract A { address owner = msg.sender; address last; uint256 paid;
             receive() external payable { assert(msg.sender == owner); }
             function f() external { last = msg.sender; assert(last == owner); }
             function g() external { paid++; assert(msg.sender != owner); } }",
         expect![[r#"
-            information[assertion] 4: assertion can fail: receive()
-              The assertion acts as access control: a call by owner passes. Use `require` for that.
+            error[assertion] 4: assertion can fail: receive()
+              These calls make the assertion fail.
             error[assertion] 5: assertion can fail: f()
               These calls make the assertion fail.
             error[assertion] 6: assertion can fail: g()

@@ -18,6 +18,8 @@ table! {
     SUPPORT_FOLDERS: "A folder", "Its contracts are tests, mocks or examples.",
         "test tests testing tester testers mock mocks mocked stub stubs fake fakes spec specs certora harness \
          harnesses example examples sample samples script scripts echidna medusa halmos fuzz fuzzing";
+    TEST_FOLDERS: "A folder", "It counts as a test folder, so an `assert` in one of its mocks is no error.",
+        "test tests mock mocks";
     SUPPORT_CONTRACTS: "The first or last word of a contract", "It is a test, a mock or an example.",
         "test tests tester mock mocks mocked harness echidna example stub fake dummy";
     HARNESSES: "A contract or its path", "Each `assert` in it is a property, also before Solidity 0.8.",
@@ -74,9 +76,11 @@ table! {
         "Foundry Forge";
     HARNESS_PARTS: "Any part of another contract, case-sensitive", "It is no harness by itself.",
         "Mock Handler";
-    KEYS: "The last word of an environment variable", "Its value is a secret if it has a digit or 20 characters, and is no address or amount.",
+    KEYS: "The last word of an environment variable or a field", "Its value is a secret if it has a digit or 20 characters, and is no address or amount.",
         "key keys apikey privatekey privkey pk token pat auth";
-    PASSWORDS: "An environment variable", "Its value is a secret from 8 characters on, unless it is an address or an amount.",
+    PRIVATE: "Any word of such a field", "It is a secret in a committed file too.",
+        "private priv privatekey privkey pk api apikey access auth signing signer deployer wallet";
+    PASSWORDS: "An environment variable, a field or a file", "Its value is a secret from 8 characters on, unless it is an address or an amount.",
         "secret secrets password passwd passphrase mnemonic";
 }
 

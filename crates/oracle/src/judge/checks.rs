@@ -12,7 +12,7 @@ use bellwether_evm::{
     code::{BlockId, Exit, Program, ProgramId},
     evm::{Branch, Failure, FailureKind, Observation, Outcome, SlotAccess, Snapshot},
 };
-use bellwether_source::compile::{Semantics, SourceRange};
+use bellwether_source::compile::SourceRange;
 use bellwether_syntax::{Syntax, Tree};
 use bellwether_world::{
     input::{CallTable, Field, FunctionKind, PropertyKind, Transaction, Type, ValuePart},
@@ -356,12 +356,6 @@ pub fn accepted_sender(lab: &mut Lab<'_>, violation: &Violation) -> Option<Addre
         return None;
     }
     let before = last.before.clone();
-    let semantics = lab.harness.build.semantics();
-    let condition = asserted_condition(lab, violation)?;
-    if !condition.descendants().any(|node| compares_caller(&semantics, node)) {
-        return None;
-    }
-
     let check = failed_check(lab, &before, call, violation)?;
     let [left, right] = check.sides?;
     let sender: U256 = call.sender.into_word().into();
@@ -371,37 +365,6 @@ pub fn accepted_sender(lab: &mut Lab<'_>, violation: &Violation) -> Option<Addre
     let funded = before.with_balance(accepted, before.balance(accepted).max(call.value));
     let by_accepted = Transaction { sender: accepted, ..call.clone() };
     passes(lab, &funded, &by_accepted, violation, &check).then_some(accepted)
-}
-
-/// Whether an expression is an `==` with the caller on one side.
-fn compares_caller<'a>(semantics: &Semantics<'a>, expression: Tree<'a>) -> bool {
-    match expression.syntax() {
-        Syntax::Binary { operator: "==", left, right } => is_caller(semantics, left) || is_caller(semantics, right),
-        _ => false,
-    }
-}
-
-/// Whether an expression may give the caller: it reads `msg.sender` itself, through a local variable, or through a function
-/// such as `_msgSender()`.
-fn is_caller<'a>(semantics: &Semantics<'a>, side: Tree<'a>) -> bool {
-    if reads_sender(side) {
-        return true;
-    }
-    let references = semantics.references(side);
-    references.iter().any(|reference| is_defined_by_sender(reference.definition))
-}
-
-/// Whether a local variable's initial value or a function's body reads `msg.sender`.
-fn is_defined_by_sender(definition: Tree<'_>) -> bool {
-    // A local variable is declared in the statement that gives its value.
-    match definition.parent().syntax() {
-        Syntax::Let { value, .. } => reads_sender(value),
-        _ => reads_sender(definition.body()),
-    }
-}
-
-fn reads_sender(code: Tree<'_>) -> bool {
-    code.descendants().any(|node| node.is_global("msg", "sender"))
 }
 
 /// Whether an `assert` fails in a setup that Bellwether has inferred, and asks another contract of that setup.

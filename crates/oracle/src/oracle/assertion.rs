@@ -73,24 +73,22 @@ impl Oracle for Assertion {
             // A guard validates its input, as the compiler's own checks do since 0.8.
             return Some(Violated(check::prove(violation, lab).assuming(Assumption::LibraryGuard)));
         }
-        if violation.cause == Cause::Invalid(Some(NodeKind::Assert))
-            && !intent::is_harness(lab.harness())
-            && let Some(other) = checks::guarded_call(lab, violation)
-        {
+        let may_stand_for_require =
+            violation.cause == Cause::Invalid(Some(NodeKind::Assert)) && !intent::is_harness(lab.harness());
+        if may_stand_for_require && let Some(other) = checks::guarded_call(lab, violation) {
             return Some(Violated(lab.conclude(Grounds::OtherArguments(other)).assuming(Assumption::AssertAsRequire)));
         }
         if !is_strict && checks::rejects_inferred_dependency(lab, violation) {
             lab.assume(Assumption::GuessedDependency);
         }
-        let grounds = match checks::sides(lab, violation) {
-            None => Grounds::Always("These calls make the assertion fail."),
-            Some(sides) => match checks::accepted_sender(lab, violation).filter(|_| !is_strict) {
-                Some(accepted) => {
-                    lab.assume(Assumption::AssertAsAccessControl);
-                    Grounds::RefusesSender { sides, accepted }
-                }
-                None => Grounds::Compared(sides[0], sides[1]),
-            },
+        let accepted = if may_stand_for_require { checks::accepted_sender(lab, violation) } else { None };
+        let grounds = match (checks::sides(lab, violation), accepted) {
+            (None, _) => Grounds::Always("These calls make the assertion fail."),
+            (Some(sides), None) => Grounds::Compared(sides[0], sides[1]),
+            (Some(sides), Some(accepted)) => {
+                lab.assume(Assumption::AssertAsRequire);
+                Grounds::RefusesSender { sides, accepted }
+            }
         };
         let needs_callback = flatten::needs_callback(lab, violation);
         Some(Violated(Proof { needs_callback, ..lab.conclude(grounds) }))

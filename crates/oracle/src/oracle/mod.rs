@@ -57,7 +57,9 @@ pub use self::{
     leads::violation_of_lead,
     property::flipped_step,
     proxy_state::{LostState, PROXY_STATE, head_place, open_reinitializer, refused_migration},
-    registry::{SAMPLED, all, enabled, find, is_attack, is_stated, only, sample_index, sampled, traits},
+    registry::{
+        SAMPLED, all, breaks_authors_check, enabled, find, is_attack, is_stated, only, sample_index, sampled, traits,
+    },
     slot_collision::SLOT_COLLISION,
     traits::{Traits, UserCheck},
     uninitialized_storage::overwritten as overwritten_by_pointer,

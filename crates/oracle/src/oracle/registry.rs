@@ -7,6 +7,7 @@ use super::{
     requirement, self_destruct, signature_replay, slot_collision, timestamp, token_standard, traits::Traits,
     unchecked_call, uninitialized_storage,
 };
+use crate::proof::{Cause, Violation};
 use bellwether_source::project::{Config, Level};
 
 /// The number of [`sampled`] oracles.
@@ -74,6 +75,11 @@ pub fn traits(id: &str) -> Traits {
 /// Whether the oracle of this name judges the user's own checks: assertions, tests or annotations.
 pub fn is_stated(id: &str) -> bool {
     traits(id).user_check.is_some()
+}
+
+/// Whether a violation breaks a check that the author wrote. Before Solidity 0.8, an `assert` often stands for `require`.
+pub fn breaks_authors_check(violation: &Violation) -> bool {
+    is_stated(violation.oracle) && !matches!(violation.cause, Cause::Invalid(_) | Cause::Guard)
 }
 
 /// The sampled oracles, in order.

@@ -179,7 +179,6 @@ assumptions! {
         Warning: CheckInWrapper "a check fails behind a generated wrapper, which ignores the preconditions of real callers",
         Information: FailureInWrapper "any other failure is behind a generated wrapper",
         Information: InputValidation "a check fails during setup, for invalid arguments, or from the start",
-        Information: AssertAsAccessControl "an `assert` checks the sender",
         Information: Unevaluated "an annotation cannot be evaluated",
         Information: StaleWrite "reentrancy changes what is stored, but gains nothing",
         Information: LockedEther "ether may be meant to stay in the contract",

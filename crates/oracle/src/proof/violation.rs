@@ -2,7 +2,7 @@
 //! two equal violations are the same bug.
 
 use bellwether_source::{
-    compile::{Build, Bytecode, ContractKind, Node, NodeKind, SourceElement, SourceId, SourceRange, Span},
+    compile::{Build, Bytecode, Node, NodeKind, SourceElement, SourceId, SourceRange, Span},
     project::PlaceNames,
 };
 
@@ -45,24 +45,10 @@ impl Place {
         Self { source, span, kind: if is_function { PlaceKind::Function } else { PlaceKind::Span } }
     }
 
-    /// Whether the location covers its function's whole body.
-    pub fn is_all_of_its_function(self, build: &Build) -> bool {
-        let function = build.semantics().function_around((self.source, self.span));
-        function.and_then(|function| function.statements().only()?.span()) == Some(self.span)
-    }
-
     /// Whether any of this bytecode maps to the location.
     pub fn is_in_code(self, code: &Bytecode) -> bool {
         let is_it = |made: &SourceElement| made.source == Some(self.source) && self.span.contains(made.span);
         code.map.elements().any(is_it)
-    }
-
-    /// Whether an interface of the build declares the enclosing function, so that other contracts call it.
-    pub fn is_in_function_of_interface(self, build: &Build) -> bool {
-        let function = build.source(self.source).semantics.function_at(self.span);
-        let Some(selector) = function.and_then(|function| function.selector) else { return false };
-        let mut interfaces = build.contracts.iter().filter(|contract| contract.kind == ContractKind::Interface);
-        interfaces.any(|interface| interface.abi.functions().any(|declared| declared.selector() == selector))
     }
 
     /// The location's file, contract, function and expression.

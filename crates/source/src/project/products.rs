@@ -50,6 +50,11 @@ impl Products {
         let is_support = |word: Option<&String>| word.is_some_and(|word| names::SUPPORT_CONTRACTS.has(word));
         (is_support(words.first()) || is_support(words.last())).then_some(contract)
     }
+
+    /// Whether a file is in a folder such as `contracts/test` or `src/mocks`, where projects keep the Solidity code of their tests.
+    pub fn is_in_test_folder(file: &str) -> bool {
+        file.split('/').rev().skip(1).any(|folder| names::TEST_FOLDERS.is_in(folder))
+    }
 }
 
 #[cfg(test)]

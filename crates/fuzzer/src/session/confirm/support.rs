@@ -8,46 +8,64 @@ use bellwether_oracle::{
     proof::Assumption,
 };
 use bellwether_source::{
-    compile::{Build, ContractId, SourceRange},
+    compile::{Build, ContractId, SourceId, SourceRange},
     project::Products,
 };
 
 /// What a failure in support code assumes, if the project has production contracts. The same applies to production code that
 /// only such a contract exposes, since the inheriting contract is responsible for its preconditions.
 ///
-/// User-written checks keep their level, except for functions that exist only to fail and a mock's assertions about
-/// how it is called.
+/// A contract's name never lowers a check that the author wrote. It is lowered only in, or through, a file that the project's
+/// layout makes a test, a script or a dependency.
 pub(super) fn assumption(confirmed: &Confirmed, products: &Products) -> Option<Assumption> {
-    let build = &confirmed.harness.build;
-    let (file, name) = build.qualified_name(confirmed.harness.contract);
-    if let Some(support) = products.support(file, name)
+    let (build, place) = (&confirmed.harness.build, confirmed.violation.place);
+    let support = Support { build, products, trusts_names: !oracle::breaks_authors_check(&confirmed.violation) };
+    if let Some(mark) = support.of_contract(confirmed.harness.contract)
         && test_heir::needs_mock(confirmed, products)
     {
-        return Some(Assumption::ShownBySupportCode(support.to_owned()));
+        return Some(Assumption::ShownBySupportCode(mark.to_owned()));
     }
-    if keeps_level(confirmed, products) || !has_production_contract(build, products) {
+    let around_failure = support.of(place.source, place.names(build).contract);
+    if keeps_level(confirmed, around_failure.is_some()) || !has_production_contract(build, products) {
         return None;
     }
-    let names = confirmed.violation.place.names(build);
-    if let Some(support) = products.support(names.file, names.contract) {
-        return Some(Assumption::InSupportCode(support.to_owned()));
+    if let Some(mark) = around_failure {
+        return Some(Assumption::InSupportCode(mark.to_owned()));
     }
-    shown_by(confirmed, products).or_else(|| paid_by_support(confirmed, products)).map(Assumption::ShownBySupportCode)
+    shown_by(confirmed, &support).or_else(|| paid_by_support(confirmed, products)).map(Assumption::ShownBySupportCode)
+}
+
+/// Recognises support code for one finding.
+struct Support<'a> {
+    build: &'a Build,
+    products: &'a Products,
+    /// Whether a word such as `Mock` or `examples` is enough.
+    trusts_names: bool,
+}
+
+impl<'a> Support<'a> {
+    /// The folder, file or name that marks a contract as support code.
+    fn of(&self, source: SourceId, contract: &'a str) -> Option<&'a str> {
+        let source = self.build.source(source);
+        let is_test_code = source.is_test || Products::is_in_test_folder(&source.name);
+        if !self.trusts_names && !is_test_code && !source.foreign {
+            return None;
+        }
+        self.products.support(&source.name, contract)
+    }
+
+    fn of_contract(&self, id: ContractId) -> Option<&'a str> {
+        let contract = self.build.contract(id);
+        self.of(contract.source, &contract.name)
+    }
 }
 
 /// Whether a finding is a user's check that counts wherever it fails.
-fn keeps_level(confirmed: &Confirmed, products: &Products) -> bool {
-    let (build, place) = (&confirmed.harness.build, confirmed.violation.place);
-    let names = place.names(build);
-    let is_in_support = products.support(names.file, names.contract).is_some();
+fn keeps_level(confirmed: &Confirmed, is_in_support: bool) -> bool {
     let is_harness = oracle::is_harness(&confirmed.harness);
     match oracle::traits(confirmed.violation.oracle).user_check {
-        Some(UserCheck::Assertion) => {
-            let is_in_helper = is_in_support && !is_harness;
-            let is_of_mock =
-                is_in_helper || place.is_all_of_its_function(build) || place.is_in_function_of_interface(build);
-            confirmed.harness.is_in_assertion_mode() || !is_of_mock
-        }
+        // A mock's assertion is about how the tests call it, and not about the fuzzer's direct calls.
+        Some(UserCheck::Assertion) => is_harness || !is_in_support,
         // A mock may expose internal functions, which need not keep the annotations of its base.
         Some(UserCheck::Annotation) => is_harness || is_in_support,
         Some(UserCheck::Test) => true,
@@ -76,13 +94,9 @@ fn paid_by_support(confirmed: &Confirmed, products: &Products) -> Option<String>
 /// - every call of the finding goes to such a contract;
 /// - no production contract of this world contains the failing code;
 /// - that code is a dependency's, or is called from a function that the support contract declares itself.
-fn shown_by(confirmed: &Confirmed, products: &Products) -> Option<String> {
+fn shown_by(confirmed: &Confirmed, support: &Support<'_>) -> Option<String> {
     let (build, place) = (&confirmed.harness.build, confirmed.violation.place);
     let is_of_dependency = build.source(place.source).foreign;
-    let support = |id: ContractId| {
-        let contract = build.contract(id);
-        products.support(&build.source(contract.source).name, &contract.name)
-    };
     let mut shown_by = None;
     for transaction in &confirmed.sequence.transactions {
         let id = confirmed.harness.contract_of(transaction.call.target)?;
@@ -91,10 +105,11 @@ fn shown_by(confirmed: &Confirmed, products: &Products) -> Option<String> {
         if !is_of_dependency && !confirmed.harness.definition(transaction.call).is_some_and(declares) {
             return None;
         }
-        shown_by = Some(support(id)?.to_owned());
+        shown_by = Some(support.of_contract(id)?.to_owned());
     }
     let mut code = confirmed.harness.code().iter().map(|id| confirmed.harness.programs.get(*id).contract);
-    let is_in_product = |id: ContractId| support(id).is_none() && place.is_in_code(&build.contract(id).runtime);
+    let is_in_product =
+        |id: ContractId| support.of_contract(id).is_none() && place.is_in_code(&build.contract(id).runtime);
     shown_by.filter(|_| !code.any(is_in_product))
 }
 
