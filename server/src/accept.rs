@@ -3,11 +3,15 @@
 use crate::{
     check, output,
     reported_changes::{ReportedChange, ReportedChanges, ReportedFile, Status},
-    trust, user_file,
+    trust,
 };
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether_diff::{Acceptance, Declaration};
 use bellwether_report::check::accept_command;
+use bellwether_source::{
+    compile::Span,
+    writes::{self, FileChange},
+};
 use bellwether_syntax::{LineIndex, tokens::tokens};
 use std::{collections::BTreeSet, path::Path, process::ExitCode};
 
@@ -33,8 +37,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     if reason.is_empty() || reason.starts_with('<') && reason.ends_with('>') {
         bail!("the reason is missing; say why the change is intended");
     }
-    let text = user_file::read(path).map_err(|why| anyhow!("{file} {why}; write the comment yourself"))?;
-    let text = text.with_context(|| format!("{file} does not exist; run this where you ran the check"))?;
+    let read = || {
+        let text = writes::read(path).map_err(|why| anyhow!("{file} {why}; write the comment yourself"))?;
+        text.with_context(|| format!("{file} does not exist; run this where you ran the check"))
+    };
+    let mut text = read()?;
 
     let project = trust::open(path, false)?;
     let mut reported = ReportedChanges::load(&project).into_file(&project, path);
@@ -43,6 +50,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
             if reported.is_none() {
                 output::note(&format!("note: no change of {file} is on record, so it is checked first"));
                 reported = check::changes_in(path)?.into_file(&project, path);
+                // The user may have saved during the check.
+                text = read()?;
             }
             changes_at(file, &text, line, reported.as_ref()).map_err(|why| anyhow!("{place}: {why}"))?
         }
@@ -54,15 +63,16 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
         return Ok(ExitCode::SUCCESS);
     }
 
-    let mut accepted = text.clone();
+    let mut accepted = FileChange { path: path.to_owned(), before: Some(text.clone()), after: text };
     for name in &names {
-        let declaration = Declaration::of_change(&accepted, name).with_context(|| {
+        let declaration = Declaration::of_change(&accepted.after, name).with_context(|| {
             format!("{place}: the function of this change is gone or has another name; run `bellwether check` again")
         })?;
-        let comment = declaration.acceptance(&accepted, name, &reason);
-        accepted.insert_str(declaration.start as usize, &comment);
+        let comment = declaration.acceptance(&accepted.after, name, &reason);
+        let start = Span::new(declaration.start, declaration.start);
+        accepted.after = FileChange::of_edits(path, &accepted.after, &[(start, comment)])?.after;
     }
-    user_file::write(path, &accepted).with_context(|| format!("{file} cannot be written; make it writable"))?;
+    writes::save(&[accepted])?;
     output::line(&format!("Accepted {}. Commit the comment in {file} with the edit.", names.join(", ")));
     Ok(ExitCode::SUCCESS)
 }

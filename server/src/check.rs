@@ -14,6 +14,7 @@ mod revisions;
 mod search;
 mod subject;
 mod unseen;
+mod untested;
 
 pub(crate) use arguments::Arguments;
 
@@ -40,6 +41,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     Ok(ExitCode::from(match () {
         () if result.report.interrupted => 130,
         () if result.has_failed() => 1,
+        () if result.is_incomplete() => 2,
         () if result.report.nothing_ran() && !result.has_edits => 2,
         () => 0,
     }))

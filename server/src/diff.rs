@@ -8,7 +8,6 @@ use crate::{
     roots::{given_file, project_name},
     run_setup::RunSetup,
     search_arguments::SearchArguments,
-    user_file,
 };
 use anyhow::{Context, Result, bail};
 use bellwether_campaign::Campaign;
@@ -16,6 +15,7 @@ use bellwether_diff::{DiffReport, focus_on_edits};
 use bellwether_fuzzer::{Event, Lines, Options, verdict::Skip};
 use bellwether_oracle::oracle;
 use bellwether_report::DiffOutput;
+use bellwether_source::writes;
 use bellwether_source::{compile::Build, project::Project};
 use clap::ValueEnum;
 use std::{
@@ -74,7 +74,7 @@ pub(crate) struct Arguments {
 /// Runs the command.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     if let Some(file) = &arguments.out {
-        user_file::check_output("--out", file)?;
+        output::check_file("--out", file)?;
     }
     let setup = RunSetup::open(&arguments.path, &arguments.search, |project| {
         let mut project = without_via_ir(&project);
@@ -116,9 +116,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     };
     match &arguments.out {
         Some(file) => {
-            user_file::write_report(file, &format!("{text}\n")).inspect_err(|_| output::line(&text)).with_context(
-                || format!("--out {}: cannot be written; give a file in an existing folder", file.display()),
-            )?;
+            writes::write_output(file, &format!("{text}\n")).inspect_err(|_| output::line(&text)).context("--out")?;
         }
         None if matches!(arguments.format, Format::Json | Format::Sarif) => output::verbatim(&text),
         None => output::line(&text),

@@ -21,14 +21,15 @@ use crate::{
     output, reported_findings,
     run_setup::on_interrupt,
     seed::random_seed,
-    user_file,
     write_test::TestWriter,
 };
 use anyhow::{Context, Result, bail};
 use arguments::Format;
 use bellwether_finding::{Finding, Saved, check_format};
+use bellwether_fork::panics::InternalError;
 use bellwether_fuzzer::Options;
 use bellwether_report::{Report, ReportedFinding};
+use bellwether_source::writes;
 use bellwether_source::{
     compile::{Timeouts, Toolchain},
     project::read_unicode,
@@ -133,7 +134,28 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     if let Some(lines) = &unchecked {
         output::note(&format!("error: --strict: {}", lines.join("\n")));
     }
-    Ok(exit_code(&report, unchecked.is_some()))
+    let incomplete = why_incomplete(arguments, &prepared, &report);
+    if let Some(why) = incomplete.as_ref().filter(|_| !report.nothing_ran()) {
+        output::note(&format!("error: the run is incomplete: {why}"));
+    }
+    Ok(exit_code(&report, unchecked.is_some(), incomplete.is_some()))
+}
+
+/// Why a run without findings is no pass, with the remedy.
+fn why_incomplete(arguments: &Arguments, projects: &[Prepared], report: &Report) -> Option<String> {
+    if report.has_internal_errors() {
+        return Some(format!("Bellwether had an internal error; {}", InternalError::REMEDY));
+    }
+    let is_compiled = |name: &String| {
+        let options = Options { contracts: vec![name.clone()], ..Options::default() };
+        projects.iter().any(|project| !options.contracts_of(&project.build).is_empty())
+    };
+    if !arguments.contract.is_empty() && arguments.contract.iter().all(is_compiled) {
+        return None;
+    }
+    let mut failed = projects.iter().flat_map(|it| it.build.failed.iter().map(|file| (&it.project, file)));
+    let (_, file) = failed.find(|(project, file)| project.root.join(file).is_file())?;
+    Some(format!("{file} does not compile; fix it, or leave it out with `exclude`"))
 }
 
 /// Checks that each `--contract` matches a contract. If any file fails to compile, that error is reported instead.
@@ -200,7 +222,7 @@ fn write_tests(arguments: &Arguments, projects: &[Prepared], report: &Report) {
 }
 
 fn write_file(file: &Path, text: &str) -> Result<()> {
-    user_file::write_report(file, text).with_context(|| format!("{} cannot be written", file.display()))
+    Ok(writes::write_output(file, text)?)
 }
 
 /// Writes one FINDING.json for each finding, named by its id.
@@ -219,8 +241,8 @@ fn write_findings(findings: &[ReportedFinding], folder: &Path) -> Result<()> {
     Ok(())
 }
 
-/// 0 nothing found, 1 something found or `--strict` failed, 2 nothing that was asked for could be fuzzed, 130 interrupted.
-fn exit_code(report: &Report, fails_strict: bool) -> ExitCode {
+/// 0 nothing found, 1 something found or `--strict` failed, 2 nothing could be fuzzed or the run is incomplete, 130 interrupted.
+fn exit_code(report: &Report, fails_strict: bool, is_incomplete: bool) -> ExitCode {
     if report.interrupted {
         ExitCode::from(130)
     } else if report.found_something() {
@@ -229,6 +251,8 @@ fn exit_code(report: &Report, fails_strict: bool) -> ExitCode {
         ExitCode::from(2)
     } else if fails_strict {
         ExitCode::from(1)
+    } else if is_incomplete {
+        ExitCode::from(2)
     } else {
         ExitCode::SUCCESS
     }

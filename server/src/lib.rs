@@ -30,7 +30,6 @@ mod search_arguments;
 mod seed;
 mod suggest;
 mod trust;
-mod user_file;
 mod write_test;
 mod written_tests;
 

@@ -7,7 +7,6 @@ use crate::{
     roots::{given_file, project_name},
     run_setup::RunSetup,
     search_arguments::SearchArguments,
-    user_file,
 };
 use anyhow::{Context, Result, bail};
 use bellwether_fork::panics::Activity;
@@ -16,6 +15,7 @@ use bellwether_mutate::{
     self as mutate, Mutant, MutateError, Mutation, Options, Outcome, Results, Stage, WrittenTests,
 };
 use bellwether_report::{MutationOutput, SurvivorListing};
+use bellwether_source::writes;
 use bellwether_source::{
     compile::{Build, cache_folder, project_folder},
     project::Project,
@@ -102,10 +102,10 @@ pub(crate) fn store_path(project: &Project) -> PathBuf {
 /// Runs the command.
 pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     if let Some(file) = &arguments.out {
-        user_file::check_output("--out", file)?;
+        output::check_file("--out", file)?;
     }
     if let Some(file) = &arguments.html {
-        user_file::check_output("--html", file)?;
+        output::check_file("--html", file)?;
     }
     if arguments.write_tests && arguments.executions == 0 {
         bail!("--write-tests needs the calls that the search finds; give --executions above 0");
@@ -164,7 +164,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     // The tests for what has been found are written even if the time is up.
     let flag = interrupted.clone();
     request.stop = Arc::new(move || flag.load(Ordering::SeqCst));
-    let write_tests = || mutate::write_tests(&request, &results.mutants, &user_file::read);
+    let write_tests = || mutate::write_tests(&request, &results.mutants, &writes::read);
     let tests = arguments.write_tests.then(|| Activity::WritingTest.run(&name, write_tests));
     output::rewrite("");
     let tests =
@@ -175,9 +175,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     let report = MutationOutput { results: &results, tests: tests.as_ref(), project: &name, seed };
     print(arguments, &report, &mut listing.lock())?;
     if let Some(file) = &arguments.html {
-        user_file::write_report(file, &report.to_html()).with_context(|| {
-            format!("--html {}: cannot be written; give a file in an existing folder", file.display())
-        })?;
+        writes::write_output(file, &report.to_html()).context("--html")?;
     }
     Ok(ExitCode::from(if setup.is_interrupted() { 130 } else { exit_code(arguments, &results) }))
 }
@@ -234,15 +232,9 @@ impl ProgressLog {
 }
 
 fn save(tests: &WrittenTests, project: &Project) -> Result<()> {
+    writes::save(&tests.changes)?;
     for change in &tests.changes {
-        let name = project.relative(&change.path);
-        if user_file::read(&change.path).ok().as_ref() != Some(&change.before) {
-            bail!("{name} was changed meanwhile; run again");
-        }
-        let folder = change.path.parent().map_or(Ok(()), std::fs::create_dir_all);
-        let written = folder.and_then(|()| user_file::write(&change.path, &change.after));
-        written.with_context(|| format!("{name} cannot be written; make it writable"))?;
-        output::note(&format!("wrote {name}"));
+        output::note(&format!("wrote {}", project.relative(&change.path)));
     }
     Ok(())
 }
@@ -255,9 +247,7 @@ fn print(arguments: &Arguments, report: &MutationOutput<'_>, listing: &mut Survi
     };
     match (&arguments.out, arguments.format) {
         (Some(file), _) => {
-            user_file::write_report(file, &format!("{text}\n")).inspect_err(|_| output::line(&text)).with_context(
-                || format!("--out {}: cannot be written; give a file in an existing folder", file.display()),
-            )?;
+            writes::write_output(file, &format!("{text}\n")).inspect_err(|_| output::line(&text)).context("--out")?;
         }
         (None, Format::Text) => output::line(&text),
         (None, _) => output::verbatim(&text),

@@ -83,6 +83,14 @@ pub(crate) fn error(error: &anyhow::Error) {
     note(&format!("error: {error:#}"));
 }
 
+/// Checks, without changing anything, that the file which `option` names can be written.
+pub(crate) fn check_file(option: &str, path: &std::path::Path) -> anyhow::Result<()> {
+    bellwether_source::writes::check_writable(path).map_err(|error| {
+        let remedy = "give a writable file in an existing folder";
+        anyhow::anyhow!("{option} {}: cannot be written: {error}; {remedy}", path.display())
+    })
+}
+
 /// Masks the secrets in the message of each panic from now on.
 pub(crate) fn mask_panics() {
     let unmasked = std::panic::take_hook();

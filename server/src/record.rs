@@ -10,14 +10,15 @@ use crate::{
     baseline::{first_error, without_via_ir},
     output,
 };
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, anyhow, bail, ensure};
 use bellwether_recorder::{Capture, verify};
 use bellwether_source::{
     compile::{Compiler, cache_folder},
     project::Project,
+    writes::{self, FileChange},
 };
 use bellwether_world::recording::{FOLDER, Recording};
-use std::{ffi::OsString, fs, io::Write, path::Path, process::ExitCode, sync::Arc, time::Duration};
+use std::{ffi::OsString, fs, path::Path, process::ExitCode, sync::Arc, time::Duration};
 
 /// The arguments of `bellwether record`.
 #[derive(Debug, clap::Args)]
@@ -71,7 +72,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<ExitCode> {
     if ending == CommandEnd::Succeeded {
         verify_on_current_code(recording, &project);
     }
-    store(&capture, &folder, name, ending).with_context(|| format!("cannot write to {}", folder.display()))?;
+    // The command has had the variables, and a recording is committed.
+    project.record_keys();
+    store(&capture, &folder, name, ending)?;
     Ok(if ending == CommandEnd::Succeeded { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
@@ -101,24 +104,16 @@ fn store(capture: &Capture, folder: &Path, name: &str, ending: CommandEnd) -> Re
         Ok(old) if capture.repeats(&old) => format!("{FOLDER}/{file} is up to date."),
         Ok(old) if was_stopped && steps(&old) > steps(new) => format!("Kept {FOLDER}/{file}, which has more steps."),
         _ => {
-            write(folder, file, &new.to_text())?;
+            let path = folder.join(file);
+            let before = writes::read(&path).map_err(|why| anyhow!("{} {why}; delete it", path.display()))?;
+            writes::save(&[FileChange { path, before, after: new.to_text() }])?;
             format!("Recorded {FOLDER}/{file} (steps: {}, contracts: {}).", steps(new), new.contracts.len())
         }
     });
     if new.complete && folder.join(&partial).exists() {
-        fs::remove_file(folder.join(&partial))?;
+        fs::remove_file(folder.join(&partial)).with_context(|| format!("{FOLDER}/{partial} cannot be deleted"))?;
     } else if !new.complete && folder.join(&good).exists() {
         output::note(&format!("Kept the last good recording, {FOLDER}/{good}."));
     }
-    Ok(())
-}
-
-/// Writes atomically, also the first time, since a language server may be watching the folder.
-fn write(folder: &Path, file: &str, text: &str) -> Result<()> {
-    fs::create_dir_all(folder)?;
-    let mut new = tempfile::Builder::new().make_in(folder, |path| fs::File::create_new(path))?;
-    new.write_all(text.as_bytes())?;
-    new.as_file().sync_all()?;
-    new.persist(folder.join(file))?;
     Ok(())
 }

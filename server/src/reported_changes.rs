@@ -3,8 +3,9 @@
 use bellwether_diff::{Change, DiffReport};
 use bellwether_report::check::CheckOutput;
 use bellwether_source::{
-    compile::{cache_folder, project_folder, write_atomically},
+    compile::{cache_folder, project_folder},
     project::{FileIdentity, Project},
+    writes::write_cache,
 };
 use serde::{Deserialize, Serialize};
 use std::{
@@ -77,7 +78,7 @@ impl ReportedChanges {
     /// Replaces those of the run before. A cache that cannot be written has had its warning.
     pub(crate) fn keep(&self, project: &Project) {
         if let Ok(text) = serde_json::to_string(self) {
-            let _ = write_atomically(&file(project), &text);
+            let _ = write_cache(&file(project), &text);
         }
     }
 

@@ -1,11 +1,11 @@
 //! Keeps the findings that a run has printed in the project's cache, so that `replay` and `test` can take an id.
 
-use crate::user_file;
 use anyhow::{Result, bail};
 use bellwether_report::Report;
 use bellwether_source::{
     compile::{cache_folder, project_folder},
     project::Project,
+    writes::write_cache,
 };
 use std::{
     fs,
@@ -24,12 +24,11 @@ pub(crate) fn is_id(argument: &Path) -> bool {
 /// Stores the findings of one project of a report. A cache that cannot be written has had its warning.
 pub(crate) fn keep(project: &Project, name: &str, report: &Report) {
     let (folder, mut own) = (folder(project), report.findings.iter().filter(|it| it.project == name).peekable());
-    if own.peek().is_none() || fs::create_dir_all(&folder).is_err() {
+    if own.peek().is_none() {
         return;
     }
     for reported in own {
-        let _ =
-            user_file::write(&folder.join(format!("{}.json", reported.finding.id)), &reported.to_json().to_string());
+        let _ = write_cache(&folder.join(format!("{}.json", reported.finding.id)), &reported.to_json().to_string());
     }
     let files = folder.read_dir().into_iter().flatten().flatten();
     let mut files =

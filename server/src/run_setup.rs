@@ -1,8 +1,9 @@
 //! A [`RunSetup`] is what each subcommand that searches starts from: the project with the command line's settings, a
 //! compiler toolchain, and the flag that Ctrl+C sets.
 
-use crate::{search_arguments::SearchArguments, trust, user_file};
+use crate::{search_arguments::SearchArguments, trust};
 use anyhow::{Context, Result};
+use bellwether_source::writes;
 use bellwether_source::{
     compile::{Compiler, Timeouts, Toolchain},
     project::Project,
@@ -28,7 +29,7 @@ impl RunSetup {
         let toolchain = Toolchain::waiting(Timeouts::default());
         let interrupted = on_interrupt(&toolchain)?;
         let project = adapt(search.open(path)?);
-        user_file::remove_half_written(&project.tests);
+        writes::remove_half_written(&project.tests);
         Ok(Self::of(project, search, &toolchain, &interrupted))
     }
 

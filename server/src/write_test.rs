@@ -5,7 +5,6 @@ use crate::{
     output,
     replay::{Replayed, located, read},
     reported_findings::is_id,
-    user_file,
     written_tests::WrittenTest,
 };
 use anyhow::{Context, Result, anyhow, bail};
@@ -15,10 +14,9 @@ use bellwether_search::corpus::store::{FORM, Kind};
 use bellwether_source::{
     compile::{Compiler, cache_folder},
     project::Project,
+    writes::{self, FileChange},
 };
-use bellwether_testgen::{
-    FileChange, Finished, RegressionError, Subject, TestFiles, Verified, finish, host_path, regression_path,
-};
+use bellwether_testgen::{Finished, RegressionError, Subject, TestFiles, Verified, finish, host_path, regression_path};
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
@@ -162,7 +160,7 @@ impl TestWriter {
         let project = &replayed.project;
         let mut tests = WrittenTest::all(project).into_iter().filter(|test| test.finding == replayed.id());
         let found = tests
-            .find_map(|test| Some((user_file::read(&test.path).ok()??, test)).filter(|(text, test)| test.is_in(text)));
+            .find_map(|test| Some((writes::read(&test.path).ok()??, test)).filter(|(text, test)| test.is_in(text)));
         let Some((text, test)) = found else { return Ok(false) };
         let (name, file) = (&test.name, project.relative(&test.path));
         if !test.is_unedited_in(&text) {
@@ -180,8 +178,8 @@ impl TestWriter {
             Finished::Pinned { behaviour, .. } if !self.in_place && !file.ends_with(".bellwether.t.sol") => {
                 (self.say)(&format!("the fixed code {behaviour}; with --in-place, {name} in {file} expects that"));
             }
-            Finished::Pinned { text, name: new_name, behaviour } => {
-                user_file::write(&test.path, &text).with_context(|| format!("{file} cannot be written"))?;
+            Finished::Pinned { text: after, name: new_name, behaviour } => {
+                writes::save(&[FileChange { path: test.path.clone(), before: Some(text), after }])?;
                 (self.say)(&format!("the fixed code {behaviour}; {name} in {file} now expects that, and passes"));
                 if new_name != *name {
                     (self.say)(&format!("its name is now {new_name}"));
@@ -202,14 +200,14 @@ impl TestWriter {
         if out.is_none() && !project.may_write_test(&path) {
             return Err(RegressionError::Outside { path }.into());
         }
-        let text = user_file::read(&path).ok().flatten().filter(|_| !self.adds_fuzz_test).unwrap_or_default();
+        let text = writes::read(&path).ok().flatten().filter(|_| !self.adds_fuzz_test).unwrap_or_default();
         let is_written = |test: &WrittenTest| test.finding == finding.id && test.path == path && test.is_in(&text);
         if let Some(earlier) = WrittenTest::all(project).into_iter().find(is_written) {
             (self.say)(&format!("{} is already in {}", earlier.name, path.display()));
             return Ok(());
         }
         let files = TestFiles::read(&path, project, |path| {
-            user_file::read(path).map_err(|why| {
+            writes::read(path).map_err(|why| {
                 anyhow!(
                     "{} {why}, so no test can be added to it; fix it, move it away, or name another file with --out",
                     path.display()
@@ -239,13 +237,7 @@ impl TestWriter {
         let mut compiler = Compiler::new(&cache_folder(project), &project.root, self.trusted);
         let verified = files.verified(drafts, &subject, project, &mut compiler);
         let (test, verified) = verified.with_context(|| format!("finding {}", finding.id))?;
-        // The support file comes first: without it the test would break the project's build.
-        for FileChange { path, after, .. } in test.changes.iter().rev() {
-            if let Some(folder) = path.parent() {
-                std::fs::create_dir_all(folder).with_context(|| format!("{} cannot be made", folder.display()))?;
-            }
-            user_file::write(path, after).with_context(|| format!("{} cannot be written", path.display()))?;
-        }
+        writes::save(&test.changes)?;
         (self.say)(&format!("{} written to {}", test.name, path.display()));
         WrittenTest::new(finding, path.clone(), &test.name, &test.changes[0].after).store(project);
         subject.note(test.is_edit).iter().for_each(|note| (self.say)(note));

@@ -1,11 +1,11 @@
 //! Remembers the regression tests that were written for a project, so that one can be finished after its fix. A test that the user has
 //! edited no longer matches its record, and is left alone.
 
-use crate::user_file;
 use bellwether_finding::Finding;
 use bellwether_source::{
     compile::{cache_folder, project_folder},
     project::Project,
+    writes::write_cache,
 };
 use bellwether_syntax::{outline, tokens::tokens};
 use serde::{Deserialize, Serialize};
@@ -43,10 +43,7 @@ impl WrittenTest {
             Self::all(project).into_iter().filter(|other| (&other.path, &other.name) != (&self.path, &self.name));
         let all = Vec::from_iter(std::iter::once(self.clone()).chain(others).take(MAX_KEPT));
         let file = file(project);
-        let write = || {
-            fs::create_dir_all(file.parent().unwrap_or(&file))?;
-            user_file::write(&file, &serde_json::to_string(&all)?)
-        };
+        let write = || write_cache(&file, &serde_json::to_string(&all)?);
         if let Err(error) = write() {
             tracing::warn!("cannot write {}: {error}; finish {} by hand after the fix", file.display(), self.name);
         }

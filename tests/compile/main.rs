@@ -11,5 +11,6 @@ mod layouts;
 mod parsers;
 mod processes;
 mod projects;
+mod quick_fixes;
 mod random_edits;
 mod semantics;

@@ -100,6 +100,15 @@ fn the_nearest_echidna_configuration_applies() {
 }
 
 #[test]
+fn an_echidna_harness_can_be_its_own_deployer() {
+    let source = "pragma solidity ^0.8.20;
+        contract Harness { address deployer = msg.sender;
+            function wasDeployedByItself() external view { assert(deployer == address(0x777) && deployer == address(this)); } //= passed
+        }";
+    check(source, "//- echidna.yaml\ntestMode: assertion\ndeployer: '0x777'\ncontractAddr: '0x777'\n", 1_000);
+}
+
+#[test]
 fn in_assertion_mode_each_use_of_a_helper_is_a_finding() {
     let report = check(include_str!("verdicts/Assertions.sol"), "//- echidna.yaml\ntestMode: assertion\n", 1_000);
     assert_eq!(errors(&report), [9, 12, 14]);

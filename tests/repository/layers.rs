@@ -11,7 +11,7 @@ use std::{collections::BTreeSet, path::Path};
 /// The modules of each crate that has several layers, lowest first. A module may import only from itself and from earlier ones.
 const LAYERS: [(&str, &[&str]); 7] = [
     ("crates/fork", &["budget", "panics", "fork"]),
-    ("crates/source", &["names", "secrets", "project", "spec", "compile"]),
+    ("crates/source", &["names", "secrets", "writes", "project", "spec", "compile"]),
     ("crates/evm", &["code", "evm"]),
     ("crates/analysis", &["solve", "lookahead"]),
     ("crates/world", &["recording", "input", "world", "harness"]),

@@ -19,3 +19,4 @@ mod levels;
 mod missing_tools;
 mod settings;
 mod statistics;
+mod writers;

@@ -10,7 +10,7 @@
 
 use bellwether_finding::{BEHAVIOUR, Suppression, suppressions};
 use bellwether_source::compile::{Build, Span};
-use bellwether_syntax::tokens::tokens;
+use bellwether_syntax::{edits::comment_before, tokens::tokens};
 use std::{
     collections::BTreeMap,
     ops::RangeInclusive,
@@ -228,12 +228,7 @@ impl Declaration {
 
     /// The text to insert at its start in order to accept a change.
     pub fn acceptance(&self, text: &str, change: &str, reason: &str) -> String {
-        let before = text[..self.start as usize].rsplit(['\n', '\r']).next().unwrap_or_default();
-        let indent = &before[..before.len() - before.trim_start_matches([' ', '\t']).len()];
-        let end = ["\r\n", "\r"].into_iter().find(|end| text.contains(end)).unwrap_or("\n");
-        // A comment that follows code would apply to that line alone.
-        let start = if before == indent { String::new() } else { format!("{end}{indent}") };
-        format!("{start}// bellwether-ignore {BEHAVIOUR} {change}: {reason}{end}{indent}")
+        comment_before(text, self.start as usize, &format!("// bellwether-ignore {BEHAVIOUR} {change}: {reason}"))
     }
 }
 

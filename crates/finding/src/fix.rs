@@ -5,6 +5,8 @@ use bellwether_oracle::{
     oracle::{is_attack, traits},
     proof::Culprit,
 };
+use bellwether_source::compile::ContractId;
+use bellwether_world::harness::HarnessKind;
 
 impl Finding {
     /// The fix; `None` if the cause is not known, or if the explanation has a judge's own advice.
@@ -18,6 +20,27 @@ impl Finding {
         }
         let fix = traits(self.violation.oracle).fix?;
         (self.proof.blame.is_none() && !self.because.contains(fix)).then_some(fix)
+    }
+
+    /// The contract whose verdict the finding decides. That is the fuzzed one, unless the last call goes to another contract of
+    /// its world, and fails outside of its code.
+    pub fn failing_contract(&self) -> ContractId {
+        let harness = &self.harness;
+        let last_call = self.sequence.transactions.last();
+        let Some(called) = last_call.and_then(|last| harness.contract_of(last.call.target)) else {
+            return harness.contract;
+        };
+        if called == harness.contract || harness.kind() != HarnessKind::Contract {
+            return harness.contract;
+        }
+        let (own, place) = (harness.compiled(), self.violation.place);
+        let is_in_own_text = place.source == own.source && own.span.contains(place.span);
+        if is_in_own_text
+            || place.is_in_code(&own.runtime) && !place.is_in_code(&harness.build.contract(called).runtime)
+        {
+            return harness.contract;
+        }
+        called
     }
 
     /// The contract that declares the faulty code. The fuzzed contract may merely inherit, call or test that code.

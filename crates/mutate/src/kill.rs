@@ -5,7 +5,6 @@ mod alone;
 mod cases;
 
 use super::{
-    callers::Callers,
     combined::Combined,
     context::{Context, Stage, visible_sources},
     control::{Case, Extent, Test, TestState},
@@ -19,6 +18,7 @@ use super::{
 };
 use bellwether_evm::code::Programs;
 use bellwether_fuzzer as fuzz;
+use bellwether_source::compile::Mentions;
 use bellwether_source::{
     compile::{Build, ContractId, SourceId, SourceRange, Span},
     spec::AnnotationId,
@@ -356,7 +356,9 @@ impl TestRun<'_> {
     /// The unfinished tests that a sample has shown to enter the function of an open mutant, and those that may with other inputs.
     fn tests_near_open_mutants(&self) -> Vec<usize> {
         let open = Vec::from_iter(self.open.iter().chain(&self.alone).map(|index| self.testing.mutants[*index]));
-        let callers = LazyCell::new(|| Callers::of(self.testing.original, &open));
+        let build = self.testing.original;
+        let code = open.iter().filter_map(|mutant| Some((build.source_at(&mutant.source.path)?, mutant.span)));
+        let callers = LazyCell::new(|| Mentions::of(build).callers(code));
         let sites = self.sites_beside(&self.open);
         let is_near = |test: &Test| {
             let suite = &self.suites[test.suite];

@@ -7,7 +7,6 @@
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
 mod assembly;
-mod callers;
 mod combined;
 mod context;
 mod control;

@@ -10,11 +10,12 @@ use super::{
     schema::{Texts, errors, first_line},
 };
 use bellwether_diff::{ChangeKind, Distinction};
+use bellwether_source::writes::FileChange;
 use bellwether_source::{
     compile::{Build, ContractId, Diagnostic},
     project::Project,
 };
-use bellwether_testgen::{FileChange, GeneratedTest, Pin, RegressionError, TestFiles, host_of, test_path};
+use bellwether_testgen::{GeneratedTest, Pin, RegressionError, TestFiles, host_of, test_path};
 use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -8,9 +8,9 @@ use super::{
     outcome::Outcome,
 };
 use bellwether_source::{
-    compile::{ContractId, SourceId, hash, write_atomically},
+    compile::{ContractId, SourceId, hash},
     project::{HostAccess, HostInput, read_text},
-    secrets::mask_document,
+    writes::write_cache,
 };
 use bellwether_world::{recording, world::EXECUTABLE};
 use serde::{Deserialize, Serialize};
@@ -152,9 +152,7 @@ impl Store {
         self.stored = Stored { records, notes, inputs: inputs.into_iter().collect() };
         let Some(path) = &self.path else { return Ok(()) };
         let text = serde_json::to_string(&self.stored).map_err(|error| error.to_string())?;
-        let text = mask_document(&text, &[]);
-        let written =
-            path.parent().map_or(Ok(()), std::fs::create_dir_all).and_then(|()| write_atomically(path, &text));
+        let written = write_cache(path, &text);
         written.map_err(|error| format!("the results cannot be kept in {} ({error}); make it writable", path.display()))
     }
 

@@ -42,6 +42,8 @@ pub struct CheckOutput {
     dead_functions: Vec<Arc<Change>>,
     /// The contracts and tests that no longer run, each with the reason.
     broken_contracts: Vec<ContractResult>,
+    /// The edits whose tests could not run, each with its place and the reason.
+    untested: Vec<String>,
 }
 
 impl CheckOutput {
@@ -59,6 +61,7 @@ impl CheckOutput {
             new_files: Vec::new(),
             dead_functions: Vec::new(),
             broken_contracts: Vec::new(),
+            untested: Vec::new(),
         }
     }
 
@@ -99,6 +102,12 @@ impl CheckOutput {
     pub fn add_unchecked_edit(&mut self, project: &str, place: &str, reason: &str) {
         let subject = if place.is_empty() { project.to_owned() } else { path(project, place) };
         self.report.skipped.add(Unchecked::Edit, subject, reason);
+    }
+
+    /// Keeps the check from passing, since the tests of an edit could not run. `place` is relative to the project.
+    pub fn add_untested_edit(&mut self, project: &str, place: &str, reason: &str) {
+        self.untested.push(format!("{}: {reason}", path(project, place)));
+        self.add_unchecked_edit(project, place, reason);
     }
 
     pub fn add_time_limit(&mut self, project: &str, limit: Duration) {
@@ -147,6 +156,7 @@ impl CheckOutput {
     /// Whether the text says more than that the check has passed.
     pub fn has_news(&self) -> bool {
         self.has_breakage()
+            || self.is_incomplete()
             || self.changes().next().is_some()
             || !self.facts.is_empty()
             || !self.report.gaps().0.is_empty()
@@ -155,6 +165,15 @@ impl CheckOutput {
 
     pub fn has_failed(&self) -> bool {
         self.has_breakage() || self.is_strict && !self.report.gaps().0.is_empty()
+    }
+
+    /// Whether the edits could not be checked, so that the check does not pass even without a failure.
+    pub fn is_incomplete(&self) -> bool {
+        self.report.has_internal_errors() || !self.untested.is_empty()
+    }
+
+    pub fn has_passed(&self) -> bool {
+        !self.has_failed() && !self.is_incomplete()
     }
 
     /// The report's JSON, with the check's own keys.
@@ -168,7 +187,7 @@ impl CheckOutput {
                 change
             })
         });
-        json["passed"] = json!(!self.has_failed());
+        json["passed"] = json!(self.has_passed());
         json["base"] = json!(self.base);
         json["broken_files"] = json!(self.broken);
         json["changes"] = changes.collect();
@@ -230,7 +249,8 @@ impl CheckOutput {
         text += &self.listed("note", self.diffs.iter().flat_map(|(project, diff)| stale_acceptances(project, diff)));
         if !self.has_breakage() {
             let gaps = report.gaps().0.into_iter().map(|((_, subject), reason)| format!("{subject}: {reason}"));
-            text += &self.listed("not checked", gaps);
+            text += &self.listed("error", self.untested.iter().cloned());
+            text += &self.listed("not checked", gaps.filter(|gap| !self.untested.contains(gap)));
             text += &self.listed("not compared", self.not_compared().into_iter());
             text += &self.facts_as_text();
         }
@@ -281,6 +301,7 @@ impl CheckOutput {
         let word = match () {
             () if report.interrupted => paint.on(Paint::WARNING, "check interrupted"),
             () if self.has_failed() => paint.on(Paint::ERROR, "check failed"),
+            () if self.is_incomplete() => paint.on(Paint::ERROR, "check incomplete"),
             () => paint.on(Paint::GREEN, "check passed"),
         };
         format!("{word}: {}", parts.join(" · "))

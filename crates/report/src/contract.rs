@@ -81,10 +81,9 @@ impl ContractResult {
         share.map_or_else(|| "no branches".to_owned(), |percent| format!("{percent} % of branches"))
     }
 
-    /// Whether a finding of the same project was found by fuzzing this contract.
+    /// Whether a finding of the same project is a failure of this contract.
     pub(super) fn has(&self, finding: &Finding) -> bool {
-        let harness = &finding.harness;
-        harness.build.shown_name(harness.contract) == (&self.file, &self.name)
+        finding.harness.build.shown_name(finding.failing_contract()) == (&self.file, &self.name)
     }
 
     /// Its project, file and name.

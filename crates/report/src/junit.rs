@@ -18,6 +18,7 @@ impl Report {
 
 fn suites(report: &Report) -> Vec<TestSuite> {
     let mut suites: Vec<TestSuite> = report.contracts.iter().map(|contract| of_contract(report, contract)).collect();
+    suites.extend(of_dependencies(report));
     for problem in report.errors.iter().filter(|problem| problem.kind == ProblemKind::Compiling) {
         suites.push(of_left_out(problem));
     }
@@ -37,11 +38,26 @@ fn of_contract(report: &Report, contract: &ContractResult) -> TestSuite {
     let fuzzed = located(fuzzed, &path(&contract.project, &contract.file), contract.line);
     let of_project = report.findings.iter().chain(&report.ignored).filter(|it| it.project == contract.project);
     let found = of_project.flat_map(|reported| {
-        // Each copy is a case of the contract that it was found in.
+        // Each copy is a case of the contract that fails.
         let all = std::iter::once(&reported.finding).chain(&reported.copies);
         all.filter(|finding| contract.has(finding)).map(|finding| of_finding(reported, finding))
     });
     suite(&contract.place(), std::iter::once(fuzzed).chain(found))
+}
+
+/// The suites of the contracts that failed in the world of another, and were not fuzzed themselves.
+fn of_dependencies(report: &Report) -> Vec<TestSuite> {
+    let mut cases = std::collections::BTreeMap::<String, Vec<TestCase>>::new();
+    for reported in report.findings.iter().chain(&report.ignored) {
+        for finding in std::iter::once(&reported.finding).chain(&reported.copies) {
+            if !report.contracts.iter().any(|contract| contract.project == reported.project && contract.has(finding)) {
+                let (file, name) = finding.harness.build.shown_name(finding.failing_contract());
+                let place = format!("{}:{name}", path(&reported.project, file));
+                cases.entry(place).or_default().push(of_finding(reported, finding));
+            }
+        }
+    }
+    cases.into_iter().map(|(place, cases)| suite(&place, cases)).collect()
 }
 
 fn of_finding(reported: &ReportedFinding, finding: &Finding) -> TestCase {

@@ -483,7 +483,7 @@ impl Report {
     }
 
     /// Whether Bellwether itself failed somewhere.
-    fn has_internal_errors(&self) -> bool {
+    pub fn has_internal_errors(&self) -> bool {
         !self.panicked_projects.is_empty() || self.errors.iter().any(|problem| problem.kind == ProblemKind::Internal)
     }
 

@@ -3,7 +3,7 @@
 //! [`project`] reads the layout and the settings. [`compile`] finds solc, caches its output, and assembles a
 //! [`Build`](compile::Build). Ask [`Semantics`](compile::Semantics) what compiled code means; it returns the trees of [`bellwether_syntax`].
 //! [`spec`] turns annotations into code, and [`names`] lists the words from which an author's intent is guessed.
-//! [`secrets`] masks the keys that tests read from the environment.
+//! [`secrets`] masks the keys that tests read, and [`writes`] is the only way to change a file.
 //!
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 
@@ -12,3 +12,4 @@ pub mod names;
 pub mod project;
 pub mod secrets;
 pub mod spec;
+pub mod writes;

@@ -14,6 +14,7 @@ use super::{
     world_file,
 };
 use bellwether_finding::Finding;
+use bellwether_source::writes::FileChange;
 use bellwether_source::{compile::Compiler, project::Project};
 use bellwether_world::{
     harness::Harness,
@@ -52,17 +53,6 @@ pub struct Pin<'a> {
     pub assertions: &'a [Assertion],
     /// Whether it leaves out what the current code does not need for the same result.
     pub is_shrunk: bool,
-}
-
-/// A new or changed file.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct FileChange {
-    /// The absolute path.
-    pub path: PathBuf,
-    /// The current text, if the file exists.
-    pub before: Option<String>,
-    /// The text after adding the test.
-    pub after: String,
 }
 
 /// A finding as a Solidity test.
@@ -199,7 +189,6 @@ impl TestFiles {
     }
 
     fn placed(&self, draft: &Draft) -> Result<GeneratedTest, RegressionError> {
-        super::secrets::check(draft.variables.iter().chain(&draft.set_up).chain(&draft.test).chain(&draft.helpers))?;
         let (name, after) = match self.text.as_deref().filter(|text| !text.trim().is_empty()) {
             None => (draft.test.as_ref().map(|test| test.name.clone()).unwrap_or_default(), file(draft)),
             Some(text) => {
@@ -222,6 +211,9 @@ impl TestFiles {
         }
         if let Some(file) = &draft.old_version {
             changes.extend(file.text.clone().map(|after| FileChange { path: file.path.clone(), before: None, after }));
+        }
+        if changes.iter().any(|change| change.added_secret().is_some()) {
+            return Err(RegressionError::NotVisible { why: "it would contain a part of a secret" });
         }
         Ok(GeneratedTest { name, changes, checked: draft.checked, is_edit: false })
     }

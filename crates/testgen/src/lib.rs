@@ -50,7 +50,7 @@ use bellwether_world::{harness::Harness, input::Sequence};
 use draft::Target;
 pub use error::RegressionError;
 pub use finish::{Behaviour, Finished, finish, run_test};
-pub use generate::{FileChange, GeneratedTest, Pin, TestFiles, host_path};
+pub use generate::{GeneratedTest, Pin, TestFiles, host_path};
 pub use inheriting::host_of;
 pub use nearest::Subject;
 pub use placement::TestChange;

@@ -4,12 +4,18 @@ use alloy_primitives::U512;
 use bellwether_evm::code::{ChangeKind, Layout, LayoutChange, StorageField};
 use bellwether_oracle::proof::Insertion;
 use bellwether_source::compile::{Build, Span};
+use bellwether_syntax::{edits::move_behind, tokens::tokens};
 
-/// `None` for another change, and if the variable's own contract or struct has no place for it.
+const SLOT_BYTES: U512 = U512::from_limbs([32, 0, 0, 0, 0, 0, 0, 0]);
+
+/// `None` for another change, and if no move within the variable's own contract or struct restores the old layout.
 pub(super) fn of([old, new]: [&Layout; 2], change: &LayoutChange, build: &Build) -> Option<Insertion> {
     let namespace = change.namespace.as_deref();
     let (stored, fields) = (old.fields_of(namespace), new.fields_of(namespace));
-    let (variable, later) = fields[change.after.filter(|_| change.kind == ChangeKind::Inserted)?..].split_first()?;
+    if change.kind != ChangeKind::Inserted {
+        return None;
+    }
+    let (variable, later) = fields[change.after?..].split_first()?;
     let old_field = |field: &StorageField| stored.iter().find(|old| old.name == field.name);
     let (file, declaration) = variable.declaration.filter(|_| old_field(variable).is_none())?;
     let source = build.source(file);
@@ -22,45 +28,41 @@ pub(super) fn of([old, new]: [&Layout; 2], change: &LayoutChange, build: &Build)
     };
 
     let (passed, rest) = later.split_at(later.iter().position(StorageField::is_gap).unwrap_or(later.len()));
-    let last = passed.last()?;
-    let end = lines_of(&source.text, own_span(last)?)?.end;
-    let lines = with_comments(&source.text, lines_of(&source.text, declaration)?);
-    let mut edits = vec![(lines, String::new()), (Span::new(end, end), lines.text(&source.text).to_owned())];
-    if let Some(gap) = rest.first() {
+    let mut edits = move_behind(&source.text, declaration, own_span(passed.last()?)?)?;
+
+    let is_in_place = |field: &StorageField, begin: U512| old_field(field).is_none_or(|old| old.begin == begin);
+    let mut end = fields[..change.after?].last().map_or(fields[0].begin, |field| field.end);
+    for field in passed.iter().chain([variable]) {
+        let begin = begin_after(end, field);
+        if !is_in_place(field, begin) {
+            return None;
+        }
+        end = begin + (field.end - field.begin);
+    }
+    if let Some((gap, behind)) = rest.split_first() {
+        let begin = begin_after(end, gap);
+        let old_gap = stored.iter().find(|old| old.is_gap() && old.begin <= begin && begin < old.end)?;
+        if !behind.iter().all(|field| field.is_gap() || is_in_place(field, field.begin - gap.end + old_gap.end)) {
+            return None;
+        }
         let length = own_span(gap).and_then(|span| length_in(&source.text, span))?;
-        let old_gap =
-            stored.iter().find(|old| old.is_gap() && old.begin >= old_field(last).map_or(U512::MAX, |it| it.end))?;
-        let size = variable.end - variable.begin;
-        let is_packed = variable.is_value() && old_field(last)?.end + size <= old_gap.begin;
-        let slots = if is_packed { U512::ZERO } else { size.div_ceil(U512::from(32)) };
-        let left =
-            ((old_gap.end - old_gap.begin) / U512::from(32)).checked_sub(slots).filter(|left| !left.is_zero())?;
-        edits.push((length, left.to_string()));
+        edits.push((length, ((old_gap.end - begin) / SLOT_BYTES).to_string()));
     }
     Some(Insertion { name: variable.name.clone(), source: file, edits })
 }
 
-/// The whole lines of a declaration; `None` if they have other code.
-fn lines_of(text: &str, declaration: Span) -> Option<Span> {
-    let (before, after) = (&text[..declaration.start as usize], &text[declaration.end as usize..]);
-    let start = before.trim_end_matches([' ', '\t']).strip_suffix('\n')?.len() + 1;
-    let rest = &after[..=after.find('\n')?];
-    let trailing = rest.trim_start_matches([';', ' ', '\t']).trim_end();
-    (trailing.is_empty() || trailing.starts_with("//"))
-        .then(|| Span::new(start as u32, declaration.end + rest.len() as u32))
-}
-
-/// Adds the comments right above some lines.
-fn with_comments(text: &str, lines: Span) -> Span {
-    let above = text[..lines.start as usize].split_inclusive('\n').rev();
-    let is_comment = |line: &&str| ["//", "/*", "*"].iter().any(|start| line.trim_start().starts_with(start));
-    Span::new(lines.start - above.take_while(is_comment).map(str::len).sum::<usize>() as u32, lines.end)
+/// Where solc puts a field if the one before it ends at `end`.
+fn begin_after(end: U512, field: &StorageField) -> U512 {
+    let next_slot = end.div_ceil(SLOT_BYTES) * SLOT_BYTES;
+    if field.is_value() && end + (field.end - field.begin) <= next_slot { end } else { next_slot }
 }
 
 /// The number in `uint256[50] __gap`.
 fn length_in(text: &str, declaration: Span) -> Option<Span> {
-    let (ty, rest) = declaration.text(text).split_once('[').filter(|(ty, _)| ty.trim().starts_with("uint"))?;
-    let digits = rest.split_once(']').filter(|(digits, _)| digits.parse::<u64>().is_ok())?.0;
-    let start = declaration.start + ty.len() as u32 + 1;
-    Some(Span::new(start, start + digits.len() as u32))
+    let tokens = tokens(declaration.text(text));
+    let [element, open, length, close, ..] = &tokens[..] else { return None };
+    let is_gap_of_words =
+        matches!(element.text, "uint" | "uint256" | "bytes32") && [open.text, close.text] == ["[", "]"];
+    let span = Span::new(declaration.start + length.start as u32, declaration.start + length.end() as u32);
+    (is_gap_of_words && length.text.parse::<u64>().is_ok()).then_some(span)
 }

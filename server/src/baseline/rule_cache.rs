@@ -3,9 +3,9 @@
 use alloy_primitives::{Keccak256, hex};
 use bellwether_rules::RuleSet;
 use bellwether_source::{
-    compile::{Build, ContractId, StoredFile, cache_folder, project_folder, surplus, write_atomically},
+    compile::{Build, ContractId, StoredFile, cache_folder, project_folder, surplus},
     project::Project,
-    secrets::mask_document,
+    writes::write_cache,
 };
 use std::{
     fs,
@@ -35,9 +35,7 @@ impl RuleCache {
 
     pub(crate) fn store(&self, build: &Build, contract: ContractId, rules: &RuleSet) {
         let file = self.file(build, contract);
-        let written = serde_json::to_string(rules)
-            .map_err(Into::into)
-            .and_then(|text| write_atomically(&file, &mask_document(&text, &[])));
+        let written = serde_json::to_string(rules).map_err(Into::into).and_then(|text| write_cache(&file, &text));
         if let Err(error) = written {
             tracing::warn!("cannot write {}: {error}; its rules will be learned again", file.display());
         }

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 /// Options of `bellwether check`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Exit code: 0 the edits broke nothing that was checked, 1 they did, 2 could not run, 130 interrupted.",
+    after_help = "Exit code: 0 the edits broke nothing that was checked, 1 they did, 2 could not run or check them, 130 interrupted.",
     mut_arg("seed", |seed| seed.help("Make all random choices from this seed [default: a hash of the edits, printed]"))
 )]
 pub(crate) struct Arguments {

@@ -6,7 +6,7 @@ use super::{
     facts,
     search::{EarlyEnd, Outcome},
     subject::Subject,
-    unseen,
+    unseen, untested,
 };
 use bellwether_campaign::Campaign;
 use bellwether_fork::panics::Activity;
@@ -67,6 +67,9 @@ impl Finished<'_> {
         contracts.retain(|id| self.is_as_before(*id) || !changed.contains(id) && !self.affected.is_touched(*id));
         result.omit_unaffected(name, build, &contracts, edits.as_ref().is_some_and(|edits| edits.has_data));
         unseen::report(subject, build, (!self.outcome.has_same_bytecode).then_some(campaign), result);
+        if !result.has_breakage() && !self.outcome.has_same_bytecode {
+            untested::report(subject, build, &campaign.tests(), result);
+        }
         // Judging may have added some.
         result.report.add_panics(name, campaign);
         result.is_unfinished |= self.is_unfinished();

@@ -11,8 +11,9 @@ use crate::{output, trust};
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether_fork::panics::{InternalError, contain};
 use bellwether_source::{
-    compile::{default_cache, hash, project_folder, write_atomically},
+    compile::{default_cache, hash, project_folder},
     secrets::mask,
+    writes::write_cache,
 };
 use event::HookEvent;
 use serde::{Deserialize, Serialize};
@@ -61,7 +62,7 @@ fn answer(arguments: &Arguments, event: &HookEvent) -> Result<Value> {
     last.update(arguments, event);
 
     let answer = last.answer(event, &folder);
-    let Err(error) = write_atomically(&file, &serde_json::to_string(&last)?) else { return Ok(answer) };
+    let Err(error) = write_cache(&file, &serde_json::to_string(&last)?) else { return Ok(answer) };
     let warning = trust::unwritable_cache(&cache, &error);
     let text = message::fitted(&last.text, Some(&warning), &folder);
     // Nothing remembers that the agent was sent back, except for its own event.
@@ -115,7 +116,7 @@ impl LastCheck {
             bail!("it was interrupted; give the hook a longer `timeout`");
         }
         let text = if result.has_news() { message::verdict_first(&result) } else { String::new() };
-        Ok(Self { is_finished: !result.is_unfinished, has_failed: result.has_failed(), text, ..Self::default() })
+        Ok(Self { is_finished: !result.is_unfinished, has_failed: !result.has_passed(), text, ..Self::default() })
     }
 
     fn answer(&mut self, event: &HookEvent, folder: &Path) -> Value {

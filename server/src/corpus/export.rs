@@ -1,7 +1,7 @@
 //! `bellwether corpus export`: writes a corpus in the format of forge, Echidna or Medusa, to seed those fuzzers.
 
 use super::{harnesses::Subject, left_out, store::open_store};
-use crate::{output, user_file};
+use crate::output;
 use anyhow::{Context, Result, bail};
 use bellwether_fork::panics::Activity;
 use bellwether_report::counted;
@@ -10,6 +10,7 @@ use bellwether_search::corpus::{
     store::CorpusStore,
 };
 use bellwether_source::secrets;
+use bellwether_source::writes;
 use bellwether_world::{harness::Harness, input::Sequence};
 use clap::ValueEnum;
 use std::{
@@ -109,7 +110,6 @@ fn export(format: formats::Format, harness: &Harness, store: &CorpusStore, out: 
 /// Writes a file, creating its parent folders.
 fn put(file: &Path, text: &str) -> Result<()> {
     let folder = file.parent().unwrap_or(file);
-    std::fs::create_dir_all(folder)
-        .and_then(|()| user_file::write(file, text))
-        .with_context(|| format!("{}: cannot be written", file.display()))
+    std::fs::create_dir_all(folder).with_context(|| format!("{}: cannot be written", file.display()))?;
+    Ok(writes::write_output(file, text)?)
 }

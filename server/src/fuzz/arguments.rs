@@ -1,7 +1,7 @@
 //! The options of `bellwether fuzz`.
 
 use super::{cost::CostLimit, wanted::Wanted};
-use crate::{exchange::Address, fork_arguments::ForkArguments, output, roots::roots, user_file};
+use crate::{exchange::Address, fork_arguments::ForkArguments, output, roots::roots};
 use anyhow::{Context, Result, anyhow, bail};
 use bellwether_fuzzer::{Options, Techniques};
 use bellwether_oracle::oracle::OracleMeta;
@@ -222,7 +222,7 @@ impl Arguments {
             if let Some((other, _)) = files[..index].iter().find(|(_, before)| before == file) {
                 bail!("{option} {}: {other} writes to the same file; give another file", file.display());
             }
-            user_file::check_output(option, file)?;
+            output::check_file(option, file)?;
         }
         for (option, folder) in [("--findings", &self.findings), ("--corpus", &self.corpus)] {
             let Some(folder) = folder else { continue };

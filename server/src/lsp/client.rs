@@ -5,6 +5,7 @@ pub(super) mod capabilities;
 pub(super) mod command;
 pub(super) mod coverage;
 pub(super) mod cpu_shares;
+pub(super) mod edit;
 pub(super) mod log;
 pub(super) mod outbox;
 pub(super) mod phases;

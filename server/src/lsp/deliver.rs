@@ -71,7 +71,7 @@ async fn ask(request: Outgoing, client: Client, events: Sender<ServerEvent>) {
             return;
         }
         Outgoing::ApplyEdit(edit, document) => {
-            let refused = match client.apply_edit(*edit).await {
+            let refused = match client.apply_edit((*edit).into()).await {
                 Ok(answer) if answer.applied => match document {
                     Some(document) => return show(&client, document).await,
                     None => return,

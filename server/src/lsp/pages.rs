@@ -3,7 +3,7 @@
 
 use bellwether_source::compile::default_cache;
 use std::{
-    io::{self, Write},
+    io,
     path::{Path, PathBuf},
     sync::OnceLock,
 };
@@ -69,17 +69,12 @@ pub(crate) fn of_oracle(oracle: &str) -> Option<Uri> {
 
 /// Writes the missing and outdated pages, each atomically.
 fn write(folder: &Path) -> io::Result<()> {
-    for subfolder in ["guide", "oracles"] {
-        std::fs::create_dir_all(folder.join(subfolder))?;
-    }
     for (path, text) in PAGES {
         let path = folder.join(path);
         if std::fs::read(&path).is_ok_and(|there| there == text.as_bytes()) {
             continue;
         }
-        let mut file = tempfile::NamedTempFile::new_in(folder)?;
-        file.write_all(text.as_bytes())?;
-        file.persist(path)?;
+        bellwether_source::writes::write_cache(&path, text)?;
     }
     Ok(())
 }

@@ -10,7 +10,6 @@ pub(super) mod coverage;
 pub(super) mod debug;
 pub(super) mod execute_command;
 mod facts;
-mod file_edits;
 pub(super) mod finding;
 pub(super) mod hover;
 mod ignore;

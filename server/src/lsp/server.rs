@@ -159,6 +159,16 @@ impl Server {
         .await
     }
 
+    /// Sends the result of a command. An edit is refused if the user has changed one of its files while it was made.
+    async fn send_if_current(&self, outgoing: Outgoing) -> Result<()> {
+        if let Outgoing::ApplyEdit(edit, _) = &outgoing {
+            let edit = edit.clone();
+            self.read(move |view| edit.check(&view.documents)).await?.map_err(Error::invalid_params)?;
+        }
+        self.outbox.send(outgoing);
+        Ok(())
+    }
+
     /// Checks a test whose edit the client is about to apply, and corrects it if need be.
     fn check_later(&self, check: TestCheck) {
         let (views, outbox, panics) = (self.views.clone(), self.outbox.clone(), self.panics.clone());
@@ -357,7 +367,7 @@ impl LanguageServer for Server {
         if params.command == WRITE_TEST {
             let (edit, check) =
                 self.read(move |view| write_test(view, &params.arguments)).await?.map_err(Error::invalid_params)?;
-            self.outbox.send(edit);
+            self.send_if_current(edit).await?;
             self.check_later(check);
             return Ok(None);
         }
@@ -370,7 +380,7 @@ impl LanguageServer for Server {
             return self.suggest(params.arguments).await.map(|()| None);
         }
         let outgoing = self.generate(TESTING, move |view| execute_command(view, &params)).await?;
-        self.outbox.send(outgoing.map_err(Error::invalid_params)?);
+        self.send_if_current(outgoing.map_err(Error::invalid_params)?).await?;
         Ok(None)
     }
 }

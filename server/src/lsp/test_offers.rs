@@ -24,7 +24,7 @@ pub(super) async fn finish(test: WrittenTest, views: Views, outbox: Outbox) -> O
     let (fixed, own) = (views.clone().when(|view| written_test::is_due(view, &test)).await?, test.clone());
     let outcome = match on_thread(fixed, move |view| written_test::finished(view, &own)).await? {
         Ok(None) => Ok(Outgoing::Log(MessageType::INFO, format!("{} passes with the fix", test.name))),
-        Ok(Some(FinishedTest { name, change, behaviour })) => {
+        Ok(Some(FinishedTest { change, behaviour })) => {
             let words = format!("The finding of {} is fixed, and its call now {behaviour}.", test.name);
             let action = match behaviour {
                 Behaviour::Reverts(_) => "Expect that error",
@@ -33,7 +33,7 @@ pub(super) async fn finish(test: WrittenTest, views: Views, outbox: Outbox) -> O
             if !outbox.offer(words, action).await {
                 return None;
             }
-            written_test::apply(&*views.when(|_| true).await?, name, change)
+            written_test::apply(&*views.when(|_| true).await?, change)
         }
         Err(why) => Err(why),
     };

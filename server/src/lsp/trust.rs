@@ -62,7 +62,7 @@ impl Trust {
         self.answers.insert(workspace.to_owned(), trusted);
         let file = self.file_of(workspace);
         let text = json!({ "workspace": workspace, "trusted": trusted }).to_string();
-        if let Err(error) = std::fs::create_dir_all(&self.folder).and_then(|()| std::fs::write(&file, text)) {
+        if let Err(error) = bellwether_source::writes::write_cache(&file, &text) {
             tracing::warn!("the answer cannot be kept in {}, so the question comes again: {error}", file.display());
         }
     }

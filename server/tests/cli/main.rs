@@ -46,6 +46,7 @@ mod spellings;
 mod suggest;
 mod toolchains;
 mod traces;
+mod unearned;
 mod upgrade_tests;
 mod verdicts;
 mod worlds;

@@ -334,6 +334,12 @@ impl Client {
         }
     }
 
+    /// The edits that the server has asked for and that were not read yet. An answer follows the messages before it.
+    pub(crate) fn edits_so_far(&mut self) -> Vec<Value> {
+        self.request("bellwether/tests", json!({}));
+        self.edits.drain(..).collect()
+    }
+
     /// Waits until the user is asked something.
     pub(crate) fn question(&mut self) -> String {
         let deadline = Instant::now() + PATIENCE;

@@ -81,7 +81,7 @@ pub use observation::{
 };
 pub use outcome::{Outcome, Status};
 pub use placed_write::PlacedWrite;
-pub use recorder::spread;
+pub use recorder::{UsedArguments, spread};
 pub use scripted::Scripted;
 pub use shadow::Shadow;
 pub use shadow_frame::Message;

@@ -1,5 +1,6 @@
 //! [`Observed`] is revm with hooks where frames begin and end, for the recorder and the cheatcodes.
 
+use super::recorder::UsedArguments;
 use super::{
     annotations::{self, Running},
     call_tree::{CallKind, CallNode},
@@ -13,11 +14,14 @@ use super::{
     signatures::{ECRECOVER, Signatures},
     tracer::{MachineState, Tracer},
 };
-use alloy_primitives::{Address, Bytes};
+use alloy_primitives::{Address, Bytes, U256};
 use bellwether_fork::fork::{missing_precompile, reads};
 use revm::{
     context::{Evm, FrameStack, JournalTr},
-    context_interface::{context::ContextError, journaled_state::JournalCheckpoint},
+    context_interface::{
+        context::ContextError,
+        journaled_state::{JournalCheckpoint, account::JournaledAccountTr},
+    },
     handler::{
         EthFrame, EthPrecompiles, EvmTr, FrameInitOrResult, FrameResult, FrameTr, ItemOrResult, evm::FrameInitResult,
         instructions::EthInstructions,
@@ -132,10 +136,7 @@ impl Observed {
         let depth = init.depth;
         let started = match answer {
             Some(result) => Some(result),
-            None => match self.inner.frame_init(init)? {
-                ItemOrResult::Item(_) => None,
-                ItemOrResult::Result(result) => Some(result),
-            },
+            None => self.start_in_revm(init)?,
         };
         match started {
             Some(mut result) => {
@@ -157,6 +158,33 @@ impl Observed {
                 Ok(ItemOrResult::Item(self.inner.frame_stack.get()))
             }
         }
+    }
+
+    /// Starts the frame, and returns its result if it ends at once.
+    ///
+    /// Echidna lets a harness be its own deployer. revm raises the deployer's nonce and then refuses to create a
+    /// contract at an address that has one, so another account creates it, and the constructor gets the real caller.
+    fn start_in_revm(&mut self, mut init: FrameInit) -> Result<Option<FrameResult>, ContextError<Infallible>> {
+        let mut own_deployment_value = None;
+        if let FrameInput::Create(create) = &mut init.frame_input
+            && init.depth == 0
+            && create.caller() == self.creates_at
+        {
+            own_deployment_value = Some(create.value());
+            self.inner.ctx.journaled_state.load_account_mut(self.creates_at)?.set_nonce(0);
+            let code = create.init_code().clone();
+            let (scheme, gas, reservoir) = (create.scheme(), create.gas_limit(), create.reservoir());
+            **create = CreateInputs::new(Address::ZERO, scheme, U256::ZERO, code, gas, reservoir);
+        }
+        if let ItemOrResult::Result(result) = self.inner.frame_init(init)? {
+            return Ok(Some(result));
+        }
+        if let Some(value) = own_deployment_value {
+            let input = &mut self.inner.frame_stack.get().interpreter.input;
+            input.caller_address = self.creates_at;
+            input.call_value = value;
+        }
+        Ok(None)
     }
 
     /// Runs the innermost frame until it calls or ends.
@@ -384,7 +412,12 @@ impl EvmTr for Observed {
                     InstructionResult::Revert => FrameEnd::Revert,
                     _ => FrameEnd::Halt,
                 };
-                self.inner.ctx.chain.recorder.leave(end, &ended.output, selector_of(&frame.interpreter));
+                let interpreter = &frame.interpreter;
+                let call = selector_of(interpreter).map(|selector| {
+                    let calldata = interpreter.input.input.as_bytes_memory(&interpreter.memory);
+                    (selector, UsedArguments::of(&calldata[4..], interpreter.input.call_value))
+                });
+                self.inner.ctx.chain.recorder.leave(end, &ended.output, call);
             }
             if self.inner.ctx.chain.cheats.is_some() {
                 let ending = EndingCall::of(&frame.input, frame.depth);

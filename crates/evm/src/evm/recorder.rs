@@ -1,9 +1,12 @@
 //! The [`Recorder`] builds an [`Observation`] from the instruments' callbacks. It is part of the EVM context, reuses
 //! its buffers between runs, and reads programs through small cached tables.
 
+mod arguments;
 mod coverage;
 mod events;
 mod kept;
+
+pub use arguments::UsedArguments;
 
 use super::{
     block_history::BlockHistory,
@@ -341,12 +344,15 @@ impl Recorder {
     }
 
     /// Records the end of the running frame, with its return or revert data.
-    pub(super) fn leave(&mut self, end: FrameEnd, output: &Bytes, selector: Option<[u8; 4]>) {
+    pub(super) fn leave(&mut self, end: FrameEnd, output: &Bytes, call: Option<([u8; 4], UsedArguments)>) {
         let success = end == FrameEnd::Success;
         let Some(frame) = self.frames.pop() else { return };
         self.trace(TraceStep::Leave(success));
-        if success && self.forks == 0 && frame.program != NONE && self.kept.returned.len() < MAX_SLOT_ACCESSES {
-            self.kept.returned.extend(selector.map(|selector| (ProgramId(frame.program), selector)));
+        let is_kept =
+            success && self.forks == 0 && frame.program != NONE && self.kept.returned.len() < MAX_SLOT_ACCESSES;
+        if is_kept && let Some((selector, arguments)) = call {
+            self.kept.returned.push((ProgramId(frame.program), selector));
+            self.kept.arguments.push(arguments);
         }
         if !success {
             self.roll_back(frame.kept);

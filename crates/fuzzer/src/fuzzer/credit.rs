@@ -77,6 +77,7 @@ impl Credit {
         let harness = &session.harness;
         self.visits.add(harness.programs.id(harness.contract, Stage::Runtime), executor.observation());
         self.tallies.writes.add(executor);
+        self.tallies.add_arguments(executor);
         if !executor.checks().is_empty() {
             self.tallies.add(executor.checks(), outcome.status == Status::Success);
         }

@@ -3,7 +3,11 @@
 pub(crate) mod variable_changes;
 pub(crate) mod write_effects;
 
-use bellwether_evm::evm::{Check, CheckResult, EvaluationError};
+use alloy_primitives::map::HashMap;
+use bellwether_evm::{
+    code::ProgramId,
+    evm::{Check, CheckResult, EvaluationError, Executor, UsedArguments},
+};
 use bellwether_source::spec::AnnotationId;
 use std::collections::BTreeMap;
 use variable_changes::VariableChanges;
@@ -14,6 +18,8 @@ pub(crate) struct Tallies {
     pub(crate) checks: BTreeMap<AnnotationId, Tally>,
     pub(crate) variables: VariableChanges,
     pub(crate) writes: WriteEffects,
+    /// The arguments of the successful calls of each function, by its code and selector.
+    pub(crate) arguments: HashMap<(ProgramId, [u8; 4]), UsedArguments>,
     /// For each annotation with a counterexample, whether the project contradicts all of them.
     contradicted: BTreeMap<AnnotationId, bool>,
 }
@@ -47,6 +53,13 @@ impl Tallies {
         }
     }
 
+    /// Adds the arguments of the functions that returned in the executor's last call.
+    pub(crate) fn add_arguments(&mut self, executor: &Executor) {
+        for (function, used) in executor.returned().iter().zip(executor.returned_arguments()) {
+            self.arguments.entry(*function).or_default().merge(*used);
+        }
+    }
+
     pub(crate) fn add_counterexample(&mut self, id: AnnotationId, is_contradicted: bool) {
         *self.contradicted.entry(id).or_insert(true) &= is_contradicted;
     }
@@ -55,6 +68,9 @@ impl Tallies {
     pub(crate) fn merge(&mut self, others: &Self) {
         self.variables.merge(&others.variables);
         self.writes.merge(&others.writes);
+        for (function, used) in &others.arguments {
+            self.arguments.entry(*function).or_default().merge(*used);
+        }
         for (id, other) in &others.checks {
             let tally = self.checks.entry(*id).or_default();
             *tally = Tally {

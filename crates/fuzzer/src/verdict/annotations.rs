@@ -1,6 +1,6 @@
 //! The verdicts on a contract's annotations.
 
-use super::model::{CheckVerdict, Checks, Verdict};
+use super::model::{CheckVerdict, Checks, Verdict, WAIT};
 use crate::{
     coverage::{
         never_succeeded::NeverSucceeded,
@@ -17,7 +17,6 @@ use bellwether_source::{
 };
 use bellwether_world::input::print::listed;
 
-pub(super) const WAIT: &str = "let the fuzzer run longer, or add a test that gets there";
 /// The most reverting functions that a verdict names.
 const MAX_BLOCKERS: usize = 3;
 
@@ -58,8 +57,10 @@ impl ContractSurvey {
             let never_succeeded = is_about_reverts && callers.iter().all(|caller| !caller.has_succeeded);
             let unreached = never_succeeded.then(|| self.blocker(&callers, None)).flatten();
             let idle = self.idle_writes.of_annotations.get(id).map(|write| Skip::new("", write.describe(build), WAIT));
+            let condition = annotation.written.kind.condition().filter(|condition| !pins_values(condition));
+            let trivial = || self.trivial_argument((source, subject), &condition?.to_string());
             let verdict = verdict(annotation, tally, is_vacuous, &variables, blocker)
-                .map(|verdict| match unreached.or(idle) {
+                .map(|verdict| match unreached.or(idle).or_else(trivial) {
                     Some(skip) if verdict.is_held() => {
                         Verdict::Skipped(Skip { label: Skip::PARTLY_CHECKED.into(), ..skip })
                     }

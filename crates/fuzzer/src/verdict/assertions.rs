@@ -1,9 +1,6 @@
 //! The verdicts on a contract's `assert`s.
 
-use super::{
-    annotations::WAIT,
-    model::{CheckVerdict, Checks, Verdict},
-};
+use super::model::{CheckVerdict, Checks, Verdict, WAIT};
 use crate::coverage::survey::ContractSurvey;
 use bellwether_oracle::proof::Skip;
 use bellwether_source::compile::SourceRange;
@@ -34,8 +31,12 @@ impl ContractSurvey {
         if !self.held_assertions.contains_key(&assertion) {
             return Verdict::NotApplicable;
         }
-        match self.idle_writes.of_assertions.get(&assertion) {
-            Some(write) => Verdict::skipped(Skip::PARTLY_CHECKED, write.describe(&self.harness.build), WAIT),
+        let build = &self.harness.build;
+        if let Some(write) = self.idle_writes.of_assertions.get(&assertion) {
+            return Verdict::skipped(Skip::PARTLY_CHECKED, write.describe(build), WAIT);
+        }
+        match self.trivial_argument(assertion, assertion.1.text(&build.source(assertion.0).text)) {
+            Some(skip) => Verdict::Skipped(skip),
             None => Verdict::Held(Checks { assertions: 1, ..Checks::default() }),
         }
     }

@@ -2,6 +2,7 @@
 //! Only these get a check mark. The [`Verdict`] on a function or a contract counts its checks, or says why it has no result.
 
 mod annotations;
+mod arguments;
 mod assertions;
 mod blame;
 mod checks;

@@ -67,3 +67,6 @@ pub fn summary(verdict: &Verdict) -> String {
         Verdict::Skipped(skip) => skip.label.clone(),
     }
 }
+
+/// The remedy for a check that lacks evidence.
+pub(super) const WAIT: &str = "let the fuzzer run longer, or add a test that gets there";

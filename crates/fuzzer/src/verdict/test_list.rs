@@ -93,6 +93,11 @@ impl Test {
         self.verdict.status.is_held() && !self.is_stale
     }
 
+    /// Whether the test has run a function of the newest build without failing, outside of its `setUp()`.
+    pub fn has_run(&self, function: SourceRange) -> bool {
+        self.checked.functions.contains(&function) || self.definition == function && self.verdict.runs > 0
+    }
+
     /// Whether the test has yet to run on the newest build.
     pub fn is_pending(&self) -> bool {
         self.is_stale || self.verdict.is_queued()

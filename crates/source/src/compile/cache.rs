@@ -98,7 +98,7 @@ impl Cache {
 
     pub(super) fn insert(&mut self, key: String, file: CompiledFile) -> Arc<CompiledFile> {
         if let Ok(text) = serde_json::to_string(&file)
-            && let Err(error) = super::cache_files::write_atomically(&self.path(&key), &seal(&text))
+            && let Err(error) = crate::writes::write_source_cache(&self.path(&key), &seal(&text))
             && !std::mem::replace(&mut self.has_warned, true)
         {
             tracing::warn!(folder = %self.folder.display(), %error, "the cache cannot be written; compiled files are kept in memory only");

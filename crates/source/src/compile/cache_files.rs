@@ -1,4 +1,4 @@
-//! Writes cache files atomically, and removes the temporary files of killed processes.
+//! Removes the temporary files that killed processes have left in a cache.
 
 use std::{path::Path, time::Duration};
 
@@ -24,16 +24,6 @@ pub fn sweep(folder: &Path) {
             tracing::debug!(path = %path.display(), %error, "cannot be removed");
         }
     }
-}
-
-/// Writes beside the target and renames, so that a reader sees the old text or the new one.
-pub fn write_atomically(path: &Path, text: &str) -> std::io::Result<()> {
-    let folder = path.parent().unwrap_or(Path::new("."));
-    std::fs::create_dir_all(folder)?;
-    let mut file = tempfile::Builder::new().prefix(HALF_WRITTEN).tempfile_in(folder)?;
-    std::io::Write::write_all(&mut file, text.as_bytes())?;
-    file.persist(path).map_err(|error| error.error)?;
-    Ok(())
 }
 
 #[cfg(test)]

@@ -3,7 +3,6 @@
 
 use super::{
     cache::{PACKAGES, cache_folder},
-    cache_files::write_atomically,
     native::{self, DownloadError},
 };
 use crate::project::{Project, read_text};
@@ -106,7 +105,8 @@ impl NativeAttempts {
         };
         let failure =
             SlowCompiler { cause: error.to_string(), remedy: error.remedy(version), is_lasting: error.is_lasting() };
-        if let Err(error) = write_atomically(&path(folder, version), &serde_json::json!(failure).to_string()) {
+        if let Err(error) = crate::writes::write_cache(&path(folder, version), &serde_json::json!(failure).to_string())
+        {
             tracing::warn!("cannot store why the download of solc {version} failed: {error}");
         }
         Err(error)

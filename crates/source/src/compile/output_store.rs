@@ -1,7 +1,8 @@
 //! An [`OutputStore`] keeps solc's raw outputs by content, so that tests compile each input once, whichever temporary
 //! project it comes from. All our code on either side of solc still runs. It is off unless a folder is named.
 
-use super::{cache::hash, cache_files::write_atomically, deep_json};
+use super::{cache::hash, deep_json};
+use crate::writes::write_source_cache;
 use serde_json::Value;
 use std::{
     fs,
@@ -31,7 +32,7 @@ impl OutputStore {
             return Ok(output);
         }
         let output = run()?;
-        if let Err(error) = write_atomically(&path, &output.to_string()) {
+        if let Err(error) = write_source_cache(&path, &output.to_string()) {
             tracing::warn!("cannot write {}: {error}; set {VARIABLE} to a writable folder", path.display());
         }
         Ok(output)

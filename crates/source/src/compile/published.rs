@@ -1,6 +1,6 @@
 //! The published releases of solc. The list is downloaded at most once a day and kept beside the compilers.
 
-use super::cache_files::write_atomically;
+use crate::writes::write_cache;
 use parking_lot::Mutex;
 use semver::Version;
 use std::{
@@ -53,7 +53,7 @@ fn refreshed(file: &Path, download: impl FnOnce() -> Option<Vec<Version>>) -> Ve
         old => download().or(old).unwrap_or_default(),
     };
     let names = serde_json::Value::from_iter(list.iter().map(Version::to_string));
-    if let Err(error) = write_atomically(file, &names.to_string()) {
+    if let Err(error) = write_cache(file, &names.to_string()) {
         tracing::warn!("cannot write {}, so the list is downloaded again next time: {error}", file.display());
     }
     list

@@ -2,7 +2,7 @@
 //! records each failed attempt for the error message.
 
 use super::{
-    cache_files::{sweep, write_atomically},
+    cache_files::sweep,
     fallback::{NativeAttempts, SlowCompiler},
     fetch::{self, Fetch, Fetches, Npm, package_folder},
     hardhat_cache,
@@ -490,7 +490,8 @@ impl ProjectToolchain {
     fn package(&self, version: &Version) -> Result<Arc<Solc>, String> {
         let script = self.folder.join("solc_worker.js");
         if std::fs::read_to_string(&script).ok().as_deref() != Some(WORKER_SCRIPT) {
-            write_atomically(&script, WORKER_SCRIPT).map_err(|error| format!("{}: {error}", script.display()))?;
+            crate::writes::write_source_cache(&script, WORKER_SCRIPT)
+                .map_err(|error| format!("{}: {error}", script.display()))?;
         }
         let node = self.shared.node.clone().or_else(|| self.on_path("node"));
         let node = node.ok_or_else(|| fetch::needs_node_js("node"))?;

@@ -2,11 +2,17 @@
 //! Foundry, Hardhat, Echidna or Medusa fills it in, and the state carries it to the executor.
 
 use super::host_reads::HostReads;
+use crate::secrets::ReadableFiles;
 use alloy_primitives::{Address, U256, address};
 use bellwether_fork::fork::{ForkAccess, ForkTarget};
 use foundry_compilers::artifacts::EvmVersion;
 use semver::Version;
-use std::{collections::BTreeMap, fmt, path::PathBuf, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+    path::PathBuf,
+    sync::Arc,
+};
 
 /// Chain settings. The default is forge's.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -71,6 +77,8 @@ pub struct ChainConfig {
     pub evm_version: Option<EvmVersion>,
     /// The files and environment variables that cheatcodes may read. `None` in an untrusted workspace.
     pub host: Option<Arc<HostAccess>>,
+    /// The variables that tests would see if the workspace were trusted.
+    pub withheld: WithheldVariables,
     /// The fork that the chain starts on. Its block overrides the block settings above.
     pub fork: Option<ForkTarget>,
     /// Access to RPC nodes. `None` in an untrusted workspace.
@@ -112,6 +120,7 @@ impl ChainConfig {
         seed: U256::ZERO,
         evm_version: None,
         host: None,
+        withheld: WithheldVariables(None),
         fork: None,
         fork_access: None,
         has_rpc_aliases: false,
@@ -145,6 +154,15 @@ pub enum Forge {
     },
 }
 
+impl Forge {
+    pub(super) fn version(&self) -> Option<&Version> {
+        match self {
+            Self::Unknown => None,
+            Self::Known { version, .. } => Some(version),
+        }
+    }
+}
+
 impl fmt::Display for Forge {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -167,6 +185,8 @@ pub struct HostAccess {
     pub permissions: Vec<(PathBuf, bool)>,
     /// The variables of the process and of `.env`.
     pub variables: BTreeMap<String, String>,
+    /// Decides which files are private.
+    pub readable: ReadableFiles,
     /// What tests have read so far, in any build of the project.
     pub reads: HostReads,
 }
@@ -176,5 +196,22 @@ impl std::fmt::Debug for HostAccess {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Self { root, permissions, .. } = self;
         f.debug_struct("HostAccess").field("root", root).field("permissions", permissions).finish_non_exhaustive()
+    }
+}
+
+/// The names of the environment variables that are set, in a workspace that may not read them.
+#[derive(Clone, PartialEq, Eq)]
+pub struct WithheldVariables(pub(super) Option<Arc<BTreeSet<String>>>);
+
+impl WithheldVariables {
+    pub fn contains(&self, name: &str) -> bool {
+        self.0.as_ref().is_some_and(|names| names.contains(name))
+    }
+}
+
+/// Leaves out the names, which differ between machines.
+impl fmt::Debug for WithheldVariables {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("WithheldVariables")
     }
 }

@@ -1,5 +1,6 @@
 //! The effective settings of a file or a build, after the user's overrides have been applied to the [`Project`].
 
+use super::chain::WithheldVariables;
 use super::{
     chain::HostAccess,
     host_reads::HostReads,
@@ -7,6 +8,7 @@ use super::{
     profiles::{CodeOptions, ProfileId, Restriction},
     solc::{SolcChoice, release_of},
 };
+use crate::secrets::{self, ReadableFiles};
 use foundry_compilers::artifacts::EvmVersion;
 use semver::{Version, VersionReq};
 use std::sync::Arc;
@@ -113,15 +115,22 @@ impl Project {
             Layout::Hardhat => Some(EvmVersion::Osaka),
             Layout::Plain => None,
         };
-        tools.chain.host = match &self.host {
+        let variables = self.environment.expanded();
+        match &self.host {
             Some(host) if trusted => {
-                let variables = self.environment.expanded();
-                crate::secrets::add_environment(&variables);
-                Some(Arc::new(HostAccess { variables, ..host.clone() }))
+                let public = [&self.libraries[..], &self.outputs].concat();
+                let readable = ReadableFiles { root: self.root.clone(), permitted: self.readable.clone(), public };
+                secrets::add_environment(&variables, &readable);
+                tools.chain.host = Some(Arc::new(HostAccess { variables, readable, ..host.clone() }));
             }
-            _ => None,
-        };
+            _ => tools.chain.withheld = WithheldVariables(Some(Arc::new(variables.into_keys().collect()))),
+        }
         tools
+    }
+
+    /// Treats the project's keys as secrets, after a program has run that may have read them.
+    pub fn record_keys(&self) {
+        secrets::record_keys(&self.environment.expanded());
     }
 
     /// A machine-independent fingerprint of [`Self::tool_settings`]. It contains the text of `.env`, so callers must

@@ -49,6 +49,7 @@ pub(super) fn load(root: &Path, environment: &Environment) -> Result<Project, Pr
         project.outputs.push(toml.folder(key, default)?);
     }
 
+    let forge = version::detect(root, &toml, &mut project.warnings);
     let mut remappings = Remappings::new(root);
     if let Some((name, lines)) =
         ["DAPP_REMAPPINGS", "FOUNDRY_REMAPPINGS"].into_iter().find_map(|it| variables.get_key_value(it))
@@ -63,10 +64,10 @@ pub(super) fn load(root: &Path, environment: &Environment) -> Result<Project, Pr
     if toml.boolean("auto_detect_remappings")?.unwrap_or(true) {
         let own = project.sources.iter().chain(&project.test_folders).chain(&project.scripts);
         let own: Vec<PathBuf> = own.cloned().collect();
-        remappings.detect(&project.libraries, &own);
+        remappings.detect(&project.libraries, &own, forge.version());
     }
     project.remappings = remappings.finish();
-    testing::configure(&mut project, &toml);
+    testing::configure(&mut project, &toml, forge);
     toml.add_warnings_to(&mut project);
     Ok(project)
 }

@@ -48,6 +48,11 @@ pub(super) fn load(root: &Path, file: &Path, boundary: &Boundary, environment: &
             .push((None, format!("the export must be an object, not {}; the defaults are used", document.describe())));
     }
 
+    let is_unknown = |node: &DocumentNode| node.value == Value::Other(COMPUTED);
+    if !matches!(document.value, Value::Table(_)) || document.get("solidity").is_some_and(is_unknown) {
+        project.lost_configs.push(file.to_owned());
+    }
+
     let mut checked = Vec::from_iter(document.get("paths").map(|paths| paths.clone().nested("paths")));
     if let Some(solidity) = document.get("solidity") {
         let compilers = Compilers::of(solidity);

@@ -320,9 +320,9 @@ impl Project {
         }
     }
 
-    /// Whether this file is the project's `bellwether.toml`, and cannot be read or parsed.
+    /// Whether a file that has a warning cannot be read or understood at all, so that defaults stand in for its settings.
     pub fn is_lost_config(&self, file: &Path) -> bool {
-        self.is_config_lost && file == self.root.join(CONFIG_FILE)
+        self.lost_configs.iter().any(|lost| lost == file) || file.is_file() && document::read(file).is_err()
     }
 
     fn read_config(&mut self, settings: &Settings) {
@@ -334,12 +334,11 @@ impl Project {
             Ok(text) => {
                 let (config, mut warnings) = Config::read_toml(&text, &file, settings);
                 self.warnings.append(&mut warnings);
-                self.is_config_lost = config.is_none();
+                self.lost_configs.extend(config.is_none().then(|| file.clone()));
                 let config = self.confined(config.unwrap_or_default(), &text, file);
                 self.apply_overrides(config);
             }
             Err(error) => {
-                self.is_config_lost = true;
                 let message = format!("cannot be read: {error}; it is ignored until that is fixed");
                 self.warnings.push(ProjectWarning { file: Some(file), line: None, message });
             }
@@ -401,7 +400,7 @@ impl Project {
         };
         let mut remappings = Remappings::new(root);
         remappings.read_text_file(&mut project.warnings);
-        remappings.detect(existing("lib").as_slice(), &[]);
+        remappings.detect(existing("lib").as_slice(), &[], None);
         project.remappings = remappings.finish();
         project
     }

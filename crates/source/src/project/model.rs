@@ -120,8 +120,8 @@ pub struct Project {
     pub config: Config,
     /// The parts of the configuration that could not be used as written.
     pub warnings: Vec<ProjectWarning>,
-    /// Whether `bellwether.toml` cannot be read or parsed, so that none of its settings is in force.
-    pub(super) is_config_lost: bool,
+    /// The configuration files that cannot be understood, so that defaults stand in for their settings.
+    pub(super) lost_configs: Vec<PathBuf>,
     /// The warnings of the kind [`WarningKind::Advisory`].
     pub(super) advisories: Vec<ProjectWarning>,
     /// The folders to which the project's configuration may direct regression tests.
@@ -167,7 +167,7 @@ impl Project {
             properties: PropertyConfigs::default(),
             config: Config::default(),
             warnings: Vec::new(),
-            is_config_lost: false,
+            lost_configs: Vec::new(),
             advisories: Vec::new(),
             boundary: Boundary::default(),
             tools: ToolSettings::default(),

@@ -206,7 +206,7 @@ const PROJECT: &[Setting] = &[
     setting("include", SettingKind::Globs, "[]", "Files and folders to treat as production code although a folder's or contract's name \
         marks them as tests, mocks or examples, as glob patterns from the project's root. Other \
         such contracts get less fuzzing time, and their findings are at most `information`, \
-        except for failing tests and properties and a harness's assertions."),
+        except for the checks that you wrote."),
     setting("codeLens", SettingKind::Boolean, "true", "Show findings, coverage and skipped contracts in code lenses."),
     setting("calm", SettingKind::Boolean, "null", "Keep lenses to contracts and to functions that are edited, failing or unreached, without counters, and \
         mark the edit that breaks a rule. Default: on in the VS Code extension and the Neovim plugin, else off."),

@@ -1,7 +1,7 @@
 //! Decides which parts of a variable's value are secrets. The value decides; a name such as `API_KEY` only lowers the
 //! thresholds, all of which are heuristics.
 
-use crate::names::{KEYS, PASSWORDS, words};
+use crate::names::{KEYS, PASSWORDS, PRIVATE, words};
 use alloy_primitives::U256;
 use regex::Regex;
 use std::{path::Path, sync::LazyLock};
@@ -57,6 +57,15 @@ pub(super) fn secrets_in(name: &str, value: &str) -> Vec<String> {
     secrets.sort_unstable();
     secrets.dedup();
     secrets.into_iter().map(str::to_owned).collect()
+}
+
+/// Whether a name says that its value is secret. A bare `key` or `token` does not: it may be that of a mapping, or an ERC-20.
+pub(super) fn is_name_of_secret(name: &str) -> bool {
+    match Hint::of(name) {
+        Hint::None => false,
+        Hint::Key => PRIVATE.is_in(name),
+        Hint::Password => true,
+    }
 }
 
 /// The value of a decimal number, or of a hex number with `0x`.

@@ -2,7 +2,8 @@
 //! may outlive the build and the `.env` that it came from.
 
 use super::{
-    classify::secrets_in,
+    classify::{is_name_of_secret, secrets_in},
+    files::{FileIndex, ReadableFiles},
     index::Index,
     secret::{Derivation, Origin, Secret, plain_name, tag},
 };
@@ -14,6 +15,7 @@ use parking_lot::{Mutex, RwLock, RwLockReadGuard};
 use std::{
     collections::{BTreeMap, BTreeSet},
     hash::{BuildHasher, Hash},
+    path::{Path, PathBuf},
     sync::{
         LazyLock,
         atomic::{AtomicBool, Ordering},
@@ -32,22 +34,48 @@ static RECORDED: LazyLock<RwLock<HashSet<u64>>> = LazyLock::new(RwLock::default)
 static HASHER: LazyLock<DefaultHashBuilder> = LazyLock::new(DefaultHashBuilder::default);
 /// The names and values of the variables of trusted projects.
 static VARIABLES: Mutex<BTreeSet<(String, String)>> = Mutex::new(BTreeSet::new());
+/// The files of trusted projects, by root.
+static FILES: Mutex<BTreeMap<PathBuf, FileIndex>> = Mutex::new(BTreeMap::new());
 
-/// Makes the variables of a trusted project available to [`unseal`](super::unseal). None is masked until it is read.
-pub fn add_environment(variables: &BTreeMap<String, String>) {
+/// Makes the variables and files of a trusted project available to [`unseal`](super::unseal). None is masked until it is read.
+pub fn add_environment(variables: &BTreeMap<String, String>, files: &ReadableFiles) {
     VARIABLES.lock().extend(variables.clone());
+    FILES.lock().insert(files.root.clone(), FileIndex::new(files.clone()));
 }
 
 /// Records the secrets in a variable that a test of this build has read. A value in one of its `sources` is public.
 pub fn record_read<'a>(name: &str, value: &str, build_id: &str, sources: impl Iterator<Item = &'a str> + Clone) {
     record_once((name, value, build_id), || {
-        for text in secrets_in(name, value) {
-            let literal = text.strip_prefix("0x").unwrap_or(&text);
-            if !sources.clone().any(|source| source.contains(literal)) {
-                add(Secret::in_variable(name, value, &text));
-            }
-        }
+        let secrets = secrets_in(name, value).into_iter().map(|text| Secret::in_variable(name, value, &text));
+        add_unless_public(secrets, &sources);
     });
+}
+
+/// Like [`record_read`], for a file.
+pub fn record_file<'a>(
+    readable: &ReadableFiles,
+    file: &Path,
+    text: &str,
+    build_id: &str,
+    sources: impl Iterator<Item = &'a str> + Clone,
+) {
+    record_once((file, text, build_id), || add_unless_public(readable.secrets_of(file, text), &sources));
+}
+
+/// Records the variables that are named as keys, when it is not known which ones a program has read.
+pub fn record_keys(variables: &BTreeMap<String, String>) {
+    for (name, value) in variables.iter().filter(|(name, _)| is_name_of_secret(name)) {
+        record_read(name, value, "", std::iter::empty());
+    }
+}
+
+fn add_unless_public<'a>(secrets: impl IntoIterator<Item = Secret>, sources: &(impl Iterator<Item = &'a str> + Clone)) {
+    for secret in secrets {
+        let literal = secret.text().strip_prefix("0x").unwrap_or(secret.text());
+        if !sources.clone().any(|source| source.contains(literal)) {
+            add(secret);
+        }
+    }
 }
 
 /// Records a key as a secret, if its mnemonic holds one.
@@ -79,8 +107,12 @@ pub(super) fn known() -> Option<RwLockReadGuard<'static, Index>> {
     HAS_SECRETS.load(Ordering::Acquire).then(|| SECRETS.read())
 }
 
-/// The secret with this tag in a variable that tests may read.
-pub(super) fn in_environment(name: &str, wanted_tag: &str) -> Option<Secret> {
+/// The secret with this tag in a variable or a file that tests may read.
+pub(super) fn in_environment(name: &str, tag: &str) -> Option<Secret> {
+    in_variable(name, tag).or_else(|| FILES.lock().values().find_map(|files| files.find(name, tag)))
+}
+
+fn in_variable(name: &str, wanted_tag: &str) -> Option<Secret> {
     let variables = VARIABLES.lock();
     variables.iter().filter(|(variable, _)| plain_name(variable) == name).find_map(|(variable, value)| {
         let text = secrets_in(variable, value).into_iter().find(|text| tag(text) == wanted_tag)?;

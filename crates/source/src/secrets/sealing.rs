@@ -101,7 +101,7 @@ fn reference(text: &str, fragment: &Fragment<'_>) -> String {
         Some(Derivation { language, path, index }) => format!(" {language} {path}/{index}"),
         None => String::new(),
     };
-    let name = plain_name(&secret.origin.variable);
+    let name = plain_name(&secret.origin.name);
     format!("[secret {name}#{} {} {offset}..{end}{case}{derivation}]", secret.tag, spelling.name)
 }
 

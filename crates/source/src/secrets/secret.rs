@@ -6,9 +6,11 @@ use alloy_primitives::{U256, hex, keccak256};
 /// Where a secret comes from.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Origin {
-    /// The name of the environment variable.
-    pub variable: String,
-    /// Whether the secret, or its mnemonic, is the variable's whole value.
+    /// The name of the environment variable, or of the file without its folders.
+    pub name: String,
+    /// For a file, its path from the project's root.
+    pub file: Option<String>,
+    /// Whether the secret, or its mnemonic, is the whole value of the variable or the whole text of the file.
     pub is_whole_value: bool,
     /// For a key of a mnemonic, how it is derived.
     pub derivation: Option<Derivation>,
@@ -42,7 +44,15 @@ pub(super) struct Spelling {
 impl Secret {
     /// A part of a variable's value.
     pub(super) fn in_variable(name: &str, value: &str, text: &str) -> Self {
-        let origin = Origin { variable: name.to_owned(), is_whole_value: text == value.trim(), derivation: None };
+        let origin =
+            Origin { name: name.to_owned(), file: None, is_whole_value: text == value.trim(), derivation: None };
+        Self { origin, tag: tag(text), spellings: spellings(text) }
+    }
+
+    /// A part of a file's text. `path` starts at the project's root.
+    pub(super) fn in_file(path: &str, contents: &str, text: &str) -> Self {
+        let name = path.rsplit('/').next().unwrap_or(path).to_owned();
+        let origin = Origin { name, file: Some(path.to_owned()), is_whole_value: text == contents, derivation: None };
         Self { origin, tag: tag(text), spellings: spellings(text) }
     }
 
@@ -59,7 +69,8 @@ impl Secret {
     /// What a reader sees in its place. It needs no escaping in any format.
     pub(super) fn label(&self) -> String {
         let kind = if self.origin.derivation.is_some() { "key of " } else { "" };
-        format!("[secret {kind}{}]", plain_name(&self.origin.variable))
+        let name = self.origin.name.replace(|c: char| !c.is_ascii_alphanumeric() && c != '.', "_");
+        format!("[secret {kind}{name}]")
     }
 }
 

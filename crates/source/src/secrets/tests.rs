@@ -1,6 +1,6 @@
 //! The known secrets belong to the process, so each test has values of its own.
 
-use super::{classify::secrets_in, *};
+use super::{classify::secrets_in, files::secrets_in_text, *};
 use alloy_primitives::{Address, I256, U256, hex, keccak256};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -79,7 +79,7 @@ fn a_key_is_masked_in_each_spelling() {
     check(&I256::from_raw(key).to_string(), "-[secret PK]");
     assert!(mask(&(key + U256::ONE).to_string()).len() < 16);
     assert_eq!(mask(&Address::from_word(key.into()).to_string()), "0x[secret PK]");
-    assert_eq!(origin_of(&key.to_string()).unwrap().variable, "PK");
+    assert_eq!(origin_of(&key.to_string()).unwrap().name, "PK");
 }
 
 #[test]
@@ -136,8 +136,47 @@ fn a_reference_needs_the_same_value_in_a_trusted_environment() {
     let sealed = |tag: &str| json!(format!("[secret UNREAD#{tag} text 0..24]"));
     let right = sealed(&secret::tag(token));
     assert!(unseal(&right, derive).unwrap_err().to_string().contains("`UNREAD`"));
-    add_environment(&BTreeMap::from([("UNREAD".to_owned(), token.to_owned())]));
+    add_environment(&BTreeMap::from([("UNREAD".to_owned(), token.to_owned())]), &ReadableFiles::default());
     assert!(unseal(&sealed("00000000"), derive).is_err() && !is_in(token));
     assert_eq!(*unseal(&right, derive).unwrap(), json!(token));
     assert!(is_in(token));
+}
+
+#[test]
+fn a_committed_file_has_secrets_only_in_fields_that_are_named_so() {
+    let [a, b] = ["field", "vector"].map(|seed| format!("{:#x}", key(seed)));
+    for text in [
+        format!(r#"{{"root":"{b}","key":"{b}","publicKey":"{b}","deployer":{{"privateKey":"{a}"}}}}"#),
+        format!("{{\n  \"proof\": [\"{b}\"],\n  \"signerKeys\": [\n    \"{a}\"\n  ]\n}}"),
+        format!("salt = '{b}'\r\napi_key = '{a}'\r\n"),
+        format!("hash: {b}\nwallet:\n  secret: {a}\n"),
+        format!("ROOT={b}\nexport DEPLOYER_PK={a}\n"),
+    ] {
+        assert_eq!(secrets_in_text("data", &text, false), [&*a], "{text}");
+        assert_eq!(secrets_in_text("data", &text, true).len(), 2, "{text}");
+    }
+    let vectors = (0..40).map(|number| json!({ "privateKey": format!("{:#x}", key(&number.to_string())) }));
+    assert_eq!(secrets_in_text("data", &Value::from_iter(vectors).to_string(), false), [""; 0]);
+}
+
+#[test]
+fn a_file_is_private_if_it_is_ignored_or_hidden_and_no_artifact() {
+    let folder = tempfile::tempdir().unwrap();
+    let root = folder.path().to_owned();
+    std::fs::write(root.join(".gitignore"), "local/\nout\n").unwrap();
+    let readable = ReadableFiles { permitted: vec![root.clone()], public: vec![root.join("out")], root };
+    for (name, is_private) in [("local/a/b.txt", true), (".hidden", true), ("out/c.txt", false), ("d.txt", false)] {
+        let (file, text) = (readable.root.join(name), format!("{:#x}", key(name)));
+        std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+        std::fs::write(&file, &text).unwrap();
+        record_file(&readable, &file, &text, "", std::iter::empty());
+        assert_eq!(is_in(&text), is_private, "{name}");
+    }
+    check(&key("local/a/b.txt").to_string(), "[secret b.txt]");
+
+    let unread = "tok_Yc6Nb2Vx9Lk4Jh7Gf3Ds";
+    std::fs::write(readable.root.join("local/unread.txt"), format!("{unread}\n")).unwrap();
+    add_environment(&BTreeMap::new(), &readable);
+    let sealed = json!(format!("[secret unread_txt#{} text 0..24]", secret::tag(unread)));
+    assert_eq!(*unseal(&sealed, derive).unwrap(), json!(unread));
 }

@@ -131,10 +131,11 @@ impl AnnotationFix {
     }
 }
 
-/// The line ending before a comment's line, with that line's indentation.
+/// The source's line ending, with the indentation of a comment's line.
 fn line_break(source: &str, comment: Span) -> String {
-    let (above, line) = source[..comment.start as usize].rsplit_once('\n').unwrap_or_default();
-    format!("{}\n{}", if above.ends_with('\r') { "\r" } else { "" }, &line[..line.len() - line.trim_start().len()])
+    let line = source[..comment.start as usize].rsplit('\n').next().unwrap_or_default();
+    let ending = if source.contains("\r\n") { "\r\n" } else { "\n" };
+    format!("{ending}{}", &line[..line.len() - line.trim_start().len()])
 }
 
 #[cfg(test)]

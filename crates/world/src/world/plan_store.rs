@@ -2,11 +2,7 @@
 //! cache: a file that is damaged, or was written by another executable, counts as missing.
 
 use crate::input::{CallTable, Sequence, Setup, Transaction};
-use bellwether_source::{
-    compile::{hash, write_atomically},
-    project::read_text,
-    secrets::mask_document,
-};
+use bellwether_source::{compile::hash, project::read_text, writes::write_cache};
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use std::{
@@ -45,9 +41,9 @@ impl PlanStore {
     }
 
     pub(super) fn write(&self, contract: (&str, &str), searches: &Searches) {
-        let text = serde_json::to_string(searches).map(|text| mask_document(&text, &[]).into_owned());
+        let text = serde_json::to_string(searches);
         let text = text.and_then(|text| serde_json::to_string(&(digest(&text), text)));
-        if let Err(error) = text.map_err(Into::into).and_then(|text| write_atomically(&self.path(contract), &text)) {
+        if let Err(error) = text.map_err(Into::into).and_then(|text| write_cache(&self.path(contract), &text)) {
             tracing::debug!(contract = contract.1, %error, "a plan is not stored");
         }
     }

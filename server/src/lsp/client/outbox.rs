@@ -4,12 +4,12 @@
 //! The queue stays small even if the client reads slowly or not at all: once it is long, it keeps only the newest
 //! diagnostics of each file, the newest status, and a bounded number of log messages.
 
-use super::{coverage::FileCoverage, status::StatusParams, test_item::TestItems};
+use super::{coverage::FileCoverage, edit::CheckedEdit, status::StatusParams, test_item::TestItems};
 use parking_lot::{Mutex, MutexGuard};
 use std::{collections::VecDeque, path::PathBuf, sync::Arc};
 use tokio::sync::Notify;
 use tower_lsp_server::ls_types::{
-    MessageType, PublishDiagnosticsParams, Registration, ShowDocumentParams, WorkDoneProgress, WorkspaceEdit,
+    MessageType, PublishDiagnosticsParams, Registration, ShowDocumentParams, WorkDoneProgress,
 };
 
 /// The queue length at which outdated messages are dropped. Heuristic: it is never reached while the client reads.
@@ -28,7 +28,7 @@ pub(crate) enum Outgoing {
     Show(MessageType, String),
     Register(Vec<Registration>),
     /// Asks the client to change files, and then to open one of them.
-    ApplyEdit(Box<WorkspaceEdit>, Option<ShowDocumentParams>),
+    ApplyEdit(Box<CheckedEdit>, Option<ShowDocumentParams>),
     /// Asks the client to open a document.
     ShowDocument(ShowDocumentParams),
     /// Requests a code lens refresh.

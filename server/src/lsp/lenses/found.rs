@@ -35,7 +35,7 @@ impl<'a> Found<'a> {
         let own_tests =
             Vec::from_iter(tests.list.iter().filter(|test| test.build.qualified_name(test.contract) == name));
         Self::of(findings.iter().copied().filter(|finding| {
-            finding.harness.build.qualified_name(finding.harness.contract) == name
+            finding.harness.build.qualified_name(finding.failing_contract()) == name
                 || finding.path == harness.build.source(harness.compiled().source).path
                     && harness.compiled().span.contains(finding.span)
                 || contract.fails_with(finding)

@@ -1,10 +1,11 @@
 //! Stores the sources whose behaviour the user accepted, so that their hints stay hidden after a restart.
 
-use crate::{baseline::Texts, user_file};
+use crate::baseline::Texts;
 use bellwether_finding::NewerFormat;
 use bellwether_source::{
     compile::{Build, cache_folder, project_folder},
     project::Project,
+    writes::write_source_cache,
 };
 use serde::{Deserialize, Serialize};
 use std::{
@@ -34,10 +35,8 @@ pub(super) fn store(project: &Project, commit: Option<&str>, build: &Build) -> T
     let Some(commit) = commit else { return sources };
     let texts = sources.iter().map(|(path, text)| (path.clone(), text.to_string())).collect();
     let file = file(project);
-    let write = || {
-        fs::create_dir_all(file.parent().unwrap_or(&file))?;
-        user_file::write(&file, &serde_json::to_string(&Accepted { commit: commit.to_owned(), texts })?)
-    };
+    let accepted = Accepted { commit: commit.to_owned(), texts };
+    let write = || write_source_cache(&file, &serde_json::to_string(&accepted)?);
     if let Err(error) = write() {
         tracing::warn!("cannot write {}: {error}; the behaviour is accepted until the server stops", file.display());
     }

@@ -2,9 +2,8 @@
 //! keep the rule that it breaks as an annotation, or delete an acceptance that covers nothing.
 
 use super::{
-    file_edits,
     ignore::PLACEHOLDER,
-    quick_fix::quick_fix,
+    quick_fix::{quick_fix, source_edit, unedited_range},
     regression_test::{WrittenTest, shown as open, verified},
     suggestions::insertion,
 };
@@ -25,9 +24,7 @@ use bellwether_source::{
 };
 use serde_json::{Value, json};
 use std::path::Path;
-use tower_lsp_server::ls_types::{
-    CodeAction, CodeActionKind, CodeActionOrCommand, Command, Position, Range, TextEdit, WorkspaceEdit,
-};
+use tower_lsp_server::ls_types::{CodeAction, CodeActionKind, CodeActionOrCommand, Command, Position, Range, TextEdit};
 
 /// The actions on the changes at a range. Tests are commands, so none is generated until it is chosen.
 pub(super) fn actions(view: &View, results: &Results, path: &Path, range: Range) -> Vec<CodeActionOrCommand> {
@@ -88,8 +85,8 @@ fn deletions(view: &View, results: &Results, path: &Path, range: Range) -> Vec<C
     let mut here = stale(results, &view.documents, path);
     here.retain(|(_, shown)| shown.range.start.line <= range.end.line && range.start.line <= shown.range.end.line);
     let actions = here.into_iter().filter_map(|(acceptance, _)| {
-        let place = view.documents.locate(path, &acceptance.text, acceptance.removal?, results.text_on_disk(path))?;
-        let deletion = TextEdit::new(place.unedited()?, String::new());
+        let range = unedited_range(view, path, &acceptance.text, acceptance.removal?)?;
+        let deletion = TextEdit::new(range, String::new());
         quick_fix(view, path, "Delete this acceptance".to_owned(), vec![deletion])
     });
     actions.collect()
@@ -100,12 +97,12 @@ fn keep_rule(view: &View, shown: &Shown<'_>, change: &Change, label: &str) -> Op
     let annotation = change.annotation().filter(|_| view.capabilities.code_action_literals)?;
     let (build, contract) = (&change.harness.build, change.harness.compiled());
     let suggestion = Suggestion::new(build, (contract.source, contract.span), "", annotation.to_owned(), 0)?;
-    let (uri, edit) = insertion(view, build, &suggestion)?;
+    let (path, edit) = insertion(view, build, &suggestion)?;
     Some(CodeActionOrCommand::CodeAction(CodeAction {
         title: format!("Keep the rule as an annotation{label}"),
         kind: Some(CodeActionKind::QUICKFIX),
         diagnostics: Some(vec![shown.diagnostic(change)]),
-        edit: Some(WorkspaceEdit::new([(uri, vec![edit])].into())),
+        edit: Some(source_edit(view, path, vec![edit]).ok()?.into()),
         ..CodeAction::default()
     }))
 }
@@ -141,19 +138,17 @@ pub(super) fn pin(view: &View, arguments: &[Value]) -> Result<Outgoing, String> 
 
 /// Asks the client to write the comment that accepts a change, and to select the placeholder for its reason.
 pub(super) fn accept(view: &View, arguments: &[Value]) -> Result<Outgoing, String> {
-    let (results, change) = find(view, arguments)?;
+    let (_, change) = find(view, arguments)?;
     let Source { path, text, .. } = &*change.edit.source;
     let declaration = Declaration::of_change(text, &change.name).ok_or("the edited code is gone")?;
     let first_letter = Span::new(declaration.start, declaration.start + 1);
-    let place = view.documents.locate(path, text, first_letter, results.text_on_disk(path));
-    let at = place.and_then(|place| place.unedited()).ok_or("the function was edited: save the file first")?.start;
+    let at =
+        unedited_range(view, path, text, first_letter).ok_or("the function was edited: save the file first")?.start;
     let comment = declaration.acceptance(text, &change.name, PLACEHOLDER);
     let reason = placeholder_range(&comment, at);
 
     let uri = view.documents.uri(path).ok_or("the edited file has no URI")?;
-    let version = view.documents.get(path).map(|document| document.version);
-    let edit = TextEdit::new(Range::new(at, at), comment);
-    let edit = file_edits::insertion(uri.clone(), version, edit, false, view.capabilities);
+    let edit = source_edit(view, path, vec![TextEdit::new(Range::new(at, at), comment)])?;
     Ok(Outgoing::ApplyEdit(Box::new(edit), view.capabilities.show_document.then(|| open(uri, reason))))
 }
 

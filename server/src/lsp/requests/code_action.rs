@@ -83,7 +83,7 @@ pub(crate) fn code_actions(
                 let mut undeployed = upgrade_actions::nothing_deployed(view, results, finding);
                 actions.extend(undeployed.take_if(|_| finding.proof.base == Some(BaseRevision::Assumed)));
                 actions.extend(generate_test(view, finding, &diagnostics));
-                actions.extend(ignore_finding(view, results, finding, &diagnostics));
+                actions.extend(ignore_finding(view, finding, &diagnostics));
                 actions.extend(generate_fuzz_test(view, finding, &diagnostics));
                 actions.extend(undeployed);
                 if view.finding_commands {
@@ -134,7 +134,7 @@ fn generate_test(view: &View, finding: &Finding, diagnostics: &Option<Vec<Diagno
         kind: Some(CodeActionKind::QUICKFIX),
         diagnostics: diagnostics.clone(),
         data: written.as_ref().filter(|_| is_lazy).map(|_| json!({ "regressionTest": finding.id })),
-        edit: written.filter(|_| !is_lazy).map(|written| written.edit),
+        edit: written.filter(|_| !is_lazy).map(|written| written.edit.into()),
         command,
         disabled,
         ..CodeAction::default()
@@ -177,13 +177,12 @@ fn shown(view: &View, results: &Results, finding: &Finding) -> Option<Vec<Diagno
 /// The action that inserts an ignore comment above the finding, with a placeholder for the reason.
 fn ignore_finding(
     view: &View,
-    results: &Results,
     finding: &Finding,
     diagnostics: &Option<Vec<Diagnostic>>,
 ) -> Option<CodeActionOrCommand> {
     let capabilities = view.capabilities;
     let title = "Ignore this finding…".to_owned();
-    let WrittenIgnore { edit, uri, reason } = ignore(&view.documents, capabilities, results, finding).ok()?;
+    let WrittenIgnore { edit, uri, reason } = ignore(view, finding).ok()?;
     if capabilities.actions_are_commands() {
         let arguments = Some(vec![Value::String(finding.id.clone())]);
         return Some(CodeActionOrCommand::Command(Command { title, command: WRITE_IGNORE.to_owned(), arguments }));
@@ -192,7 +191,7 @@ fn ignore_finding(
         title,
         kind: Some(CodeActionKind::QUICKFIX),
         diagnostics: diagnostics.clone(),
-        edit: Some(edit),
+        edit: Some(edit.into()),
         command: capabilities.show_document.then(|| Command {
             title: "Write the reason".to_owned(),
             command: SHOW_TEST.to_owned(),

@@ -60,8 +60,8 @@ pub(crate) fn write_test(view: &View, arguments: &[Value]) -> Result<(Outgoing, 
 
 /// Asks the client to write the comment that ignores the finding with this id.
 fn write_ignore(view: &View, arguments: &[Value]) -> Result<Outgoing, String> {
-    let (results, finding, _) = find_for_edit(view, arguments)?;
-    let WrittenIgnore { edit, uri, reason } = ignore(&view.documents, view.capabilities, results, finding)?;
+    let (_, finding, _) = find_for_edit(view, arguments)?;
+    let WrittenIgnore { edit, uri, reason } = ignore(view, finding)?;
     Ok(Outgoing::ApplyEdit(Box::new(edit), view.capabilities.show_document.then(|| shown(uri, reason))))
 }
 

@@ -1,6 +1,7 @@
 //! The facts of a function in requests: its hover, the line beside an edited one, and the actions that keep or debug a fact.
 
 use super::{
+    quick_fix::source_edit,
     regression_test::{WrittenTest, shown, verified},
     suggestions::insertion,
 };
@@ -19,10 +20,8 @@ use bellwether_source::compile::{NodeKind, Span};
 use bellwether_testgen::{Assertion, pinning_test, test_path, verify_pin};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
-use std::{collections::HashMap, fmt::Write, path::Path, sync::Arc};
-use tower_lsp_server::ls_types::{
-    CodeAction, CodeActionKind, CodeActionOrCommand, Command, Position, Range, WorkspaceEdit,
-};
+use std::{fmt::Write, path::Path, sync::Arc};
+use tower_lsp_server::ls_types::{CodeAction, CodeActionKind, CodeActionOrCommand, Command, Position, Range};
 
 /// The function whose first line is at a line of a document, with the current range of that line. It must be unedited.
 fn subject_on<'a>(view: &'a View, path: &Path, line: u32) -> Option<(Subject<'a>, Range)> {
@@ -158,10 +157,10 @@ pub(super) fn keep(view: &View, arguments: &[Value]) -> Result<Outgoing, String>
     let annotation = facts.facts[index].annotation.clone().ok_or("no annotation can state this fact")?;
     let build = &facts.harness.build;
     let suggestion = Suggestion::new(build, facts.definition, "fact", annotation, 0);
-    let (uri, edit) = suggestion
+    let (path, edit) = suggestion
         .and_then(|it| insertion(view, build, &it))
         .ok_or("the function was edited; save it and try again")?;
-    Ok(Outgoing::ApplyEdit(Box::new(WorkspaceEdit::new(HashMap::from([(uri, vec![edit])]))), None))
+    Ok(Outgoing::ApplyEdit(Box::new(source_edit(view, path, vec![edit])?), None))
 }
 
 /// Compiles and runs a test that pins the fact with this id, then asks the client to write it.

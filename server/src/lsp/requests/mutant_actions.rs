@@ -1,9 +1,7 @@
 //! Code actions of mutation testing: check a function or a file, and write the test that closes a gap.
 
-use super::{
-    file_edits,
-    regression_test::{self, WrittenTest, shown},
-};
+use super::regression_test::{self, WrittenTest, shown};
+use crate::lsp::client::edit::{self};
 use crate::{
     baseline::without_via_ir,
     lsp::{
@@ -109,7 +107,7 @@ pub(super) fn write_test(view: &View, arguments: &[Value]) -> Result<Outgoing, S
         found: &|_, _, _| (),
     };
     let mut written =
-        mutate::write_tests(&request, std::slice::from_ref(gap), &|path| file_edits::text(&view.documents, path));
+        mutate::write_tests(&request, std::slice::from_ref(gap), &|path| edit::text(&view.documents, path));
     let test = written.tests.remove(id).unwrap_or_else(|| Err("no calls tell it from the original".to_owned()));
     let name = test.map_err(|why| format!("no test was written: {why}"))?;
     written.changes.sort_by_key(|change| !change.after.contains(&name));

@@ -1,16 +1,18 @@
 //! Makes the edit that writes a regression test, in a form that this client can apply. The engine writes the text, and only the
 //! client writes the file.
 
-use super::{file_edits, test_check::TestCheck};
+use super::test_check::TestCheck;
+use crate::lsp::client::edit::{self, CheckedEdit};
 use crate::{
     lsp::{client::command::SHOW_TEST, project::build::Compiled, view::View},
     written_tests,
 };
 use bellwether_finding::Finding;
 use bellwether_source::project::Project;
+use bellwether_source::writes::FileChange;
 use bellwether_testgen::{
-    FileChange, GeneratedTest, RegressionError, RegressionTest, Subject, TestChange, TestFiles, Verified, VerifyError,
-    host_path, regression_path,
+    GeneratedTest, RegressionError, RegressionTest, Subject, TestChange, TestFiles, Verified, VerifyError, host_path,
+    regression_path,
 };
 use ropey::Rope;
 use serde_json::json;
@@ -18,7 +20,7 @@ use std::{
     path::{Path, PathBuf},
     sync::Arc,
 };
-use tower_lsp_server::ls_types::{CodeAction, Command, Range, ShowDocumentParams, Uri, WorkspaceEdit};
+use tower_lsp_server::ls_types::{CodeAction, Command, Range, ShowDocumentParams, Uri};
 
 const NO_URI: &str = "the test file has no URI";
 const NOT_COMPILED: &str = "the project is not compiled";
@@ -32,7 +34,7 @@ pub(super) enum TestKind {
 
 /// The edit that writes a test, and the test's location.
 pub(crate) struct WrittenTest {
-    pub(crate) edit: WorkspaceEdit,
+    pub(crate) edit: CheckedEdit,
     /// The file.
     pub(crate) uri: Uri,
     /// The range of the test function's name after the edit.
@@ -54,7 +56,7 @@ pub(crate) fn shown(uri: Uri, selection: Range) -> ShowDocumentParams {
 
 /// The text of a test file, if the file exists.
 fn read(view: &View, path: &Path, project: &Project) -> Result<Option<String>, String> {
-    file_edits::text(&view.documents, path).map_err(|why| {
+    edit::text(&view.documents, path).map_err(|why| {
         format!("{} {why}, so no test can be added to it; fix it, or move it away", project.relative(path))
     })
 }
@@ -166,13 +168,13 @@ pub(crate) fn resolve(view: &View, action: CodeAction) -> Result<(CodeAction, Op
     let is_fuzzed = action.data.as_ref().is_some_and(|data| data["fuzz"] == true);
     let (written, check) = draft_test(view, id, if is_fuzzed { TestKind::WithFuzzTest } else { TestKind::Fixed })?;
     let command = action.command.as_ref().map(|_| written.show());
-    Ok((CodeAction { command, edit: Some(written.edit), ..action }, Some(check)))
+    Ok((CodeAction { command, edit: Some(written.edit.into()), ..action }, Some(check)))
 }
 
 pub(super) fn written(view: &View, GeneratedTest { name, changes, .. }: &GeneratedTest) -> Result<WrittenTest, String> {
     let FileChange { path, after, .. } = &changes[0];
     let at = after.find(&format!(" {name}(")).map_or(0, |at| at + 1);
     let function = view.documents.encoding.range(&Rope::from_str(after), at..at + name.len());
-    let edit = file_edits::of_changes(&view.documents, view.capabilities, changes).ok_or(NO_URI)?;
+    let edit = CheckedEdit::of_changes(&view.documents, view.capabilities, changes)?;
     Ok(WrittenTest { edit, uri: view.documents.uri(path).ok_or(NO_URI)?, function })
 }

@@ -1,6 +1,7 @@
 //! The code action *Suggest annotations* on a contract's name. Its command reads the running campaign, and has the client insert
 //! the suggestions as unsaved comments.
 
+use crate::lsp::client::edit::{CheckedEdit, SourceEdits, existing_text};
 use crate::{
     lsp::{
         client::{command::SUGGEST, outbox::Outgoing},
@@ -11,11 +12,12 @@ use crate::{
 };
 use bellwether_rules::{Suggestion, Suggestions};
 use bellwether_source::compile::{Build, Span};
+use bellwether_syntax::edits::comment_before;
 use bellwether_world::harness::HarnessKind;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{
-    collections::HashMap,
+    collections::BTreeMap,
     path::Path,
     sync::{
         Arc,
@@ -24,7 +26,7 @@ use std::{
     time::{Duration, Instant},
 };
 use tower_lsp_server::ls_types::{
-    CodeAction, CodeActionKind, CodeActionOrCommand, Command, MessageType, Range, TextEdit, Uri, WorkspaceEdit,
+    CodeAction, CodeActionKind, CodeActionOrCommand, Command, MessageType, Range, TextEdit, Uri,
 };
 
 /// The command's time budget. Heuristic: the user is waiting.
@@ -95,11 +97,11 @@ pub(crate) fn search(
 
 /// The edit that inserts the suggestions into the texts as they are now, and a message.
 pub(crate) fn insert(view: &View, build: &Build, Suggestions { suggestions, notes }: &Suggestions) -> Vec<Outgoing> {
-    let mut changes = HashMap::<_, Vec<_>>::new();
+    let mut changes = BTreeMap::<_, Vec<_>>::new();
     let mut lost = String::new();
     for suggestion in suggestions {
         match insertion(view, build, suggestion) {
-            Some((uri, edit)) => changes.entry(uri).or_default().push(edit),
+            Some((path, edit)) => changes.entry(path).or_default().push(edit),
             None => lost.extend([" Its declaration was edited, so this is not inserted: ", &suggestion.annotation]),
         }
     }
@@ -108,18 +110,27 @@ pub(crate) fn insert(view: &View, build: &Build, Suggestions { suggestions, note
         false => "The inserted rules have held so far. Keep the intended ones, and save to fuzz them.",
     };
     let notes = String::from_iter(notes.iter().flat_map(|note| [" ", note, "."]));
-    let edit = (!changes.is_empty()).then(|| Outgoing::ApplyEdit(Box::new(WorkspaceEdit::new(changes)), None));
-    edit.into_iter().chain([Outgoing::Show(MessageType::INFO, format!("{result}{lost}{notes}"))]).collect()
+    let message = Outgoing::Show(MessageType::INFO, format!("{result}{lost}{notes}"));
+    if changes.is_empty() {
+        return vec![message];
+    }
+    let sources = changes.into_iter().map(|(path, edits)| SourceEdits { path, edits });
+    match CheckedEdit::of_sources(&view.documents, view.capabilities, sources) {
+        Ok(edit) => vec![Outgoing::ApplyEdit(Box::new(edit), None), message],
+        Err(why) => vec![Outgoing::Show(MessageType::WARNING, format!("No rule is inserted: {why}."))],
+    }
 }
 
-pub(super) fn insertion(view: &View, build: &Build, suggestion: &Suggestion) -> Option<(Uri, TextEdit)> {
+pub(super) fn insertion<'a>(view: &View, build: &'a Build, suggestion: &Suggestion) -> Option<(&'a Path, TextEdit)> {
     let source = build.source(build.source_at(&build.root.join(&suggestion.file))?);
     let first = Span::new(suggestion.offset, suggestion.offset + 1);
-    let at = view.documents.locate(&source.path, &source.text, first, None)?.range.start;
-    let line = source.text[..suggestion.offset as usize].rsplit('\n').next()?;
-    let indent = &line[..line.len() - line.trim_start().len()];
-    let end = if source.text.contains("\r\n") { "\r\n" } else { "\n" };
-    let edit =
-        TextEdit::new(Range::new(at, at), suggestion.comment.lines().flat_map(|line| [line, end, indent]).collect());
-    Some((view.documents.uri(&source.path)?, edit))
+    let current = existing_text(&view.documents, &source.path).ok()?;
+    let at = view.documents.locate(&source.path, &source.text, first, Some(&current))?.range.start;
+    Some((
+        &source.path,
+        TextEdit::new(
+            Range::new(at, at),
+            comment_before(&source.text, suggestion.offset as usize, &suggestion.comment),
+        ),
+    ))
 }

@@ -1,12 +1,13 @@
 //! A [`TestCheck`] compiles and runs a regression test after the client has got its edit. If the test does not work, a plainer one
 //! replaces it, or it is removed. A file that the user has changed since is left alone.
 
-use super::file_edits;
+use crate::lsp::client::edit::{self, CheckedEdit};
 use crate::{
     lsp::{client::outbox::Outgoing, project::build::Compiled, view::View},
     written_tests::WrittenTest,
 };
-use bellwether_testgen::{FileChange, GeneratedTest, Subject, TestFiles, Verified, VerifyError};
+use bellwether_source::writes::FileChange;
+use bellwether_testgen::{GeneratedTest, Subject, TestFiles, Verified, VerifyError};
 use std::sync::Arc;
 use tower_lsp_server::ls_types::MessageType;
 
@@ -50,7 +51,7 @@ impl CheckedTest {
 
     /// Whether the client has applied the edit. It may also have only previewed it.
     pub(crate) fn is_applied(&self, view: &View) -> bool {
-        let text = file_edits::text(&view.documents, &self.written.changes[0].path);
+        let text = edit::text(&view.documents, &self.written.changes[0].path);
         text.ok().flatten().is_some_and(|text| text.contains(&format!(" {}(", self.written.name)))
     }
 
@@ -81,7 +82,7 @@ impl CheckedTest {
         };
         let edit = self
             .replaced_by(view, changes)
-            .and_then(|it| file_edits::of_changes(&view.documents, view.capabilities, &it));
+            .and_then(|it| CheckedEdit::of_changes(&view.documents, view.capabilities, &it).ok());
         match edit.filter(|_| view.capabilities.apply_edit) {
             Some(edit) => {
                 vec![Outgoing::Show(MessageType::WARNING, message), Outgoing::ApplyEdit(Box::new(edit), None)]
@@ -106,7 +107,7 @@ impl CheckedTest {
         let removal = [FileChange { after: test.before.clone().unwrap_or_default(), ..test.clone() }];
         let change = |FileChange { path, before, after }: &FileChange| {
             let written = self.written.changes.iter().find(|change| change.path == *path).map(|change| &change.after);
-            let now = file_edits::text(&view.documents, path).ok()?;
+            let now = edit::text(&view.documents, path).ok()?;
             // Editors differ in line ends, and in the blank line at the end of a new file.
             let is_untouched = now.as_ref().map(|now| now.trim_end().lines()).into_iter().flatten().eq(written
                 .or(before.as_ref())

@@ -1,10 +1,11 @@
 //! The quick fix for a finding that takes the base revision for a deployed version.
 
 use super::world_actions::action;
-use crate::lsp::{project::results::Results, requests::file_edits, view::View};
+use crate::lsp::client::edit::{self};
+use crate::lsp::{project::results::Results, view::View};
 use bellwether_finding::Finding;
 use bellwether_source::project::CONFIG_FILE;
-use bellwether_testgen::FileChange;
+use bellwether_source::writes::FileChange;
 use toml_edit::{DocumentMut, Table};
 use tower_lsp_server::ls_types::CodeActionOrCommand;
 
@@ -16,7 +17,7 @@ pub(super) fn nothing_deployed(view: &View, results: &Results, finding: &Finding
     if !applies || !view.capabilities.code_action_literals || path.is_symlink() {
         return None;
     }
-    let before = file_edits::text(&view.documents, &path).ok()?;
+    let before = edit::text(&view.documents, &path).ok()?;
     let after = with_entry(before.as_deref().unwrap_or_default())?;
     action(view, "Nothing is deployed yet".to_owned(), &[FileChange { path, before, after }])
 }

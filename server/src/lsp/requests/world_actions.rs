@@ -1,13 +1,15 @@
 //! Quick fixes that scaffold a deployment for a contract that is not fuzzed or has functions that never succeed.
 
-use super::{file_edits, record};
+use super::record;
+use crate::lsp::client::edit::{self, CheckedEdit};
 use crate::lsp::{client::command::SHOW_TEST, lenses::head, project::results::Results, view::View};
 use bellwether_evm::code::Programs;
+use bellwether_source::writes::FileChange;
 use bellwether_source::{
     compile::{Build, ContractId, SourceRange},
     project::{CONFIG_FILE, Project},
 };
-use bellwether_testgen::{FileChange, TestFiles, scaffold};
+use bellwether_testgen::{TestFiles, scaffold};
 use bellwether_world::{
     harness::{Harness, HarnessKind},
     input::Setup,
@@ -54,7 +56,7 @@ type Fix = (String, Vec<FileChange>);
 
 fn set_up(view: &View, results: &Results, project: &Project, build: &Arc<Build>, contract: ContractId) -> Option<Fix> {
     let (path, blank) = scaffold::set_up_file(build, contract, project);
-    let read = |path: &Path| file_edits::text(&view.documents, path);
+    let read = |path: &Path| edit::text(&view.documents, path);
     if !project.may_write_test(&path) || read(&path).ok()?.is_some() {
         return None;
     }
@@ -83,7 +85,7 @@ fn inferred_world(
 
 fn world_entry(view: &View, project: &Project, build: &Build, contract: ContractId) -> Option<Fix> {
     let (path, name) = (project.root.join(CONFIG_FILE), &build.contract(contract).name);
-    let before = file_edits::text(&view.documents, &path).ok()?;
+    let before = edit::text(&view.documents, &path).ok()?;
     let old = before.as_deref().unwrap_or_default();
     let has_entry = project.config.world.contains_key(name)
         || [']', '.'].iter().any(|end| old.contains(&format!("[world.{name}{end}")));
@@ -111,7 +113,7 @@ pub(super) fn action(view: &View, title: String, changes: &[FileChange]) -> Opti
     Some(CodeActionOrCommand::CodeAction(CodeAction {
         title,
         kind: Some(CodeActionKind::QUICKFIX),
-        edit: Some(file_edits::of_changes(&view.documents, view.capabilities, changes)?),
+        edit: Some(CheckedEdit::of_changes(&view.documents, view.capabilities, changes).ok()?.into()),
         command: view.capabilities.show_document.then_some(open),
         ..CodeAction::default()
     }))

@@ -1,6 +1,6 @@
 //! What follows the writing of a regression test: running it, and finishing it once its finding is fixed.
 
-use super::{file_edits, regression_test::written};
+use crate::lsp::client::edit::{self, CheckedEdit};
 use crate::{
     lsp::{
         client::{command::FINISH_TEST, outbox::Outgoing},
@@ -9,7 +9,8 @@ use crate::{
     },
     written_tests::WrittenTest,
 };
-use bellwether_testgen::{Behaviour, FileChange, Finished, GeneratedTest, finish, run_test};
+use bellwether_source::writes::FileChange;
+use bellwether_testgen::{Behaviour, Finished, finish, run_test};
 use bellwether_world::harness::Harness;
 use serde_json::{Value, json};
 use std::path::Path;
@@ -28,7 +29,7 @@ fn locate<'a>(view: &'a View, test: &WrittenTest) -> Option<Located<'a>> {
         let compiled = results.compiled.as_deref().filter(|it| test.path.starts_with(&it.project.root))?;
         let mut worlds = results.survey().contracts.iter().map(|contract| &*contract.harness);
         let world = worlds.find(|it| it.compiled().name == test.contract && it.build.id == compiled.build.id)?;
-        Some(Located { results, compiled, world, text: file_edits::text(&view.documents, &test.path).ok()?? })
+        Some(Located { results, compiled, world, text: edit::text(&view.documents, &test.path).ok()?? })
     })
 }
 
@@ -54,9 +55,8 @@ pub(crate) fn run(view: &View, test: &WrittenTest) -> Outgoing {
     }
 }
 
-/// The change that pins what the fixed code does, and the test's name after it.
+/// The change that pins what the fixed code does.
 pub(crate) struct FinishedTest {
-    pub(crate) name: String,
     pub(crate) change: FileChange,
     pub(crate) behaviour: Behaviour,
 }
@@ -68,19 +68,17 @@ pub(crate) fn finished(view: &View, test: &WrittenTest) -> Result<Option<Finishe
     let others = test.others(project);
     Ok(match finish(world, (&test.path, &text), &test.name, &others, project, &mut verifier.compiler(project))? {
         Finished::AsItIs => None,
-        Finished::Pinned { text: after, name, behaviour } => {
+        Finished::Pinned { text: after, behaviour, .. } => {
             let change = FileChange { path: test.path.clone(), before: Some(text), after };
-            Some(FinishedTest { name, change, behaviour })
+            Some(FinishedTest { change, behaviour })
         }
     })
 }
 
 /// Asks the client to make that change, unless the file has changed since.
-pub(crate) fn apply(view: &View, name: String, change: FileChange) -> Result<Outgoing, String> {
-    if file_edits::text(&view.documents, &change.path)? != change.before {
-        return Err(format!("its file has changed; choose “{TITLE}” on its first line"));
-    }
-    let edit = written(view, &GeneratedTest { name, changes: vec![change], ..GeneratedTest::default() })?.edit;
+pub(crate) fn apply(view: &View, change: FileChange) -> Result<Outgoing, String> {
+    let edit = CheckedEdit::of_changes(&view.documents, view.capabilities, &[change])
+        .map_err(|why| format!("{why} with “{TITLE}” on its first line"))?;
     Ok(Outgoing::ApplyEdit(Box::new(edit), None))
 }
 
@@ -114,7 +112,7 @@ pub(super) fn finish_command(view: &View, arguments: &[Value]) -> Result<Outgoin
     let [Value::String(id)] = arguments else { return Err("the argument must be the id of one finding".to_owned()) };
     let test = records(view).find(|test| test.finding == *id).ok_or("no test was written for this finding")?;
     let done = finished(view, &test).and_then(|change| match change {
-        Some(FinishedTest { name, change, .. }) => apply(view, name, change),
+        Some(FinishedTest { change, .. }) => apply(view, change),
         None => Ok(Outgoing::Show(MessageType::INFO, format!("{} passes as it is.", test.name))),
     });
     done.map_err(|why| format!("{} cannot be finished: {why}", test.name))

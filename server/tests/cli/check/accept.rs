@@ -190,3 +190,24 @@ fn bad_input_is_refused_and_line_endings_are_kept() {
     repository.edit(FILE, "function setToll", "function spare() external {}\r\n    function setToll");
     assert_says(check(&repository, ""), 1, &["this acceptance is for `setToll`, which does not follow it"]);
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+#[ignore = "needs user namespaces"]
+fn a_full_disk_or_a_read_only_file_keeps_the_old_text() {
+    let project = crate::client::project::Project::files(&[]);
+    let text = "contract A { function f() external {} }";
+    let as_another_user = "chmod 444 A.sol; unshare --user";
+    for (trouble, remedy) in [("cat /dev/zero >fill;", "free some space"), (as_another_user, "make it writable")] {
+        let script = format!(
+            "mount -t tmpfs -o size=65536 tmpfs \"$0\" && cd \"$0\" && printf '{text}' >A.sol; \
+             {trouble} \"$1\" accept A.sol:f/result intended; cat A.sol"
+        );
+        let mut command = std::process::Command::new("unshare");
+        command.args(["--user", "--map-root-user", "--mount", "sh", "-c", &script]).arg(project.root());
+        let output = command.arg(env!("CARGO_BIN_EXE_bellwether")).output().unwrap();
+        let errors = String::from_utf8_lossy(&output.stderr);
+        assert!(errors.contains("A.sol cannot be written") && errors.contains(remedy), "{errors}");
+        assert_eq!(output.stdout, text.as_bytes());
+    }
+}

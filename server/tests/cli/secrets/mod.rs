@@ -4,6 +4,7 @@
 #![cfg(target_os = "linux")]
 
 mod planted;
+mod writers;
 
 use crate::{
     client::{Client, project::place},

@@ -23,6 +23,8 @@ const SIGNERS: [&str; 2] = [
 ];
 /// This one is in the environment of the process.
 const SERVICE: &str = "tok_7Hq2Zx9Lm4Vb8Nc3Rt6Wy1Kd5Fs0Gj2Pa9Ue4Xi7";
+/// This one is for a file that git ignores.
+pub(super) const IN_FILE: &str = "tok_4Rn8Bv2Qx6Ls9Jd3Wc7Hm1Zk5Tg0Yf";
 pub(super) const OWNER: &str = "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed";
 pub(super) const LIMIT: &str = "123456789012345678901";
 pub(super) const NETWORK: &str = "arbitrum-sepolia";
@@ -37,7 +39,17 @@ pub(super) struct Planted {
 
 impl Planted {
     pub(super) fn new() -> Self {
-        let used = ["deriveKey", "envAddress", "envBytes32", "envOr", "envString", "envUint", "parseUint", "toString"];
+        let used = [
+            "deriveKey",
+            "envAddress",
+            "envBytes32",
+            "envOr",
+            "envString",
+            "envUint",
+            "parseUint",
+            "readFile",
+            "toString",
+        ];
         let repository = Repository::of(&[
             (".gitignore", ".env*\nout"),
             ("test/Vm.sol", &format!("{}Vm constant vm = Vm({CHEATCODE_ADDRESS});", cheatcode_interface(&used))),
@@ -117,10 +129,10 @@ fn spellings() -> BTreeSet<String> {
     let keys = [DEPLOYER, SIGNERS[0], SIGNERS[1]].map(|key| key.parse::<U256>().unwrap());
     let mut words = [&keys[..], &derived].concat();
     let mut texts = Vec::from_iter(words.iter().flat_map(|key| [key.to_string(), format!("{key:064x}")]));
-    for text in [WORDS, SERVICE, &format!("Bearer {SERVICE}")] {
+    for text in [WORDS, SERVICE, IN_FILE, &format!("Bearer {SERVICE}")] {
         words.extend(bellwether_evm::abi_words(text.as_bytes()));
     }
-    texts.extend([WORDS, SERVICE].map(str::to_owned));
+    texts.extend([WORDS, SERVICE, IN_FILE].map(str::to_owned));
     texts.extend(Vec::from_iter(texts.iter().map(hex::encode)));
     texts.extend(words.iter().map(U256::to_string));
 

@@ -18,8 +18,8 @@ const MAX_VARIABLE: usize = 1 << 14;
 
 pub(super) const FAMILY: CheatFamily = CheatFamily {
     title: "Environment",
-    about: "In a trusted workspace (`--trust`), tests read the process environment and `.env`. Otherwise they see \
-            only what they set with `setEnv`, and `envOr` returns its default. \
+    about: "In a trusted workspace (`--trust`), tests read the process environment and `.env`. Otherwise a test \
+            that needs one of those variables is not run. \
             Keys, mnemonics and tokens are [masked](secrets.md) in all output.",
     cheatcodes: &[
         supported("setEnv(string,string)", "", set, "Sets a variable, for this test only."),
@@ -101,7 +101,21 @@ fn set(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
 }
 
 fn exists(call: &mut CheatCall<'_>, arguments: Arguments<'_>) -> Answer {
-    Ok(returns::boolean(variable(call, &arguments.text(0)?).is_ok()))
+    let name = arguments.text(0)?;
+    ensure_not_withheld(call, &name)?;
+    Ok(returns::boolean(variable(call, &name).is_ok()))
+}
+
+/// A test that went on without a variable which is set could end otherwise than under forge.
+fn ensure_not_withheld(call: &CheatCall<'_>, name: &str) -> Result<(), CheatError> {
+    if call.chain().withheld.contains(name) && !call.cheats.state().environment.contains_key(name) {
+        return Err(needs_trust(name));
+    }
+    Ok(())
+}
+
+fn needs_trust(name: &str) -> CheatError {
+    CheatError::Unsupported(format!("`{name}` is read only in a trusted workspace; trust it, or pass --trust").into())
 }
 
 fn variable<'a>(call: &'a CheatCall<'_>, name: &str) -> Result<Cow<'a, str>, CheatError> {
@@ -121,9 +135,7 @@ fn variable<'a>(call: &'a CheatCall<'_>, name: &str) -> Result<Cow<'a, str>, Che
             }
         },
         None if host.is_some() => Err(CheatError::new(format!("environment variable {name:?} not found"))),
-        None => Err(CheatError::Unsupported(
-            format!("`{name}` is read only in a trusted workspace; trust it, or pass --trust").into(),
-        )),
+        None => Err(needs_trust(name)),
     }
 }
 
@@ -166,6 +178,7 @@ fn list(call: &mut CheatCall<'_>, arguments: Arguments<'_>, kind: &DynSolType) -
 
 fn one_or(call: &mut CheatCall<'_>, arguments: Arguments<'_>, kind: &DynSolType) -> Answer {
     let name = arguments.text(0)?;
+    ensure_not_withheld(call, &name)?;
     let value = variable(call, &name).and_then(|text| read(&name, text.trim(), kind));
     value.map(|value| value.abi_encode().into()).or_else(|_| match kind {
         DynSolType::String | DynSolType::Bytes => arguments.bytes(1).map(returns::bytes),
@@ -174,6 +187,7 @@ fn one_or(call: &mut CheatCall<'_>, arguments: Arguments<'_>, kind: &DynSolType)
 }
 
 fn list_or(call: &mut CheatCall<'_>, arguments: Arguments<'_>, kind: &DynSolType) -> Answer {
+    ensure_not_withheld(call, &arguments.text(0)?)?;
     list(call, arguments, kind).or_else(|_| match kind {
         DynSolType::String | DynSolType::Bytes => arguments.many(2).map(returns::many),
         _ => Ok(returns::list(arguments.words(2)?.into_iter())),

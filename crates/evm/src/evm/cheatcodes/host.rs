@@ -1,7 +1,10 @@
 //! File system access control. A cheatcode reads a path only in a trusted workspace, and only within `fs_permissions`.
 
 use super::{cheatcode::CheatCall, error::CheatError};
-use bellwether_source::project::{HostAccess, HostInput, decode_unicode, read_bytes};
+use bellwether_source::{
+    project::{HostAccess, HostInput, decode_unicode, read_bytes},
+    secrets,
+};
 use std::{
     io::ErrorKind,
     path::{Component, Path, PathBuf},
@@ -61,6 +64,11 @@ pub(super) fn read(call: &mut CheatCall<'_>, path: &str) -> Result<Vec<u8>, Chea
         ErrorKind::FileTooLarge => CheatError::Unsupported(format!("{path}: {error}").into()),
         _ => CheatError::new(format!("failed to open file {path:?}: {error}")),
     })?;
+    if let Ok(text) = decode_unicode(&bytes) {
+        let build = call.build();
+        let sources = build.into_iter().flat_map(|build| &build.sources).map(|source| &*source.text);
+        secrets::record_file(&host.readable, &file, &text, build.map_or("", |build| &build.id), sources);
+    }
     call.charge(bytes.len() as u64 / 32)?;
     Ok(bytes)
 }

@@ -1,6 +1,7 @@
 //! The effects of an [`Executor`]'s last call: its state changes and its observation.
 
 use super::{Call, Executor};
+use crate::evm::recorder::UsedArguments;
 use crate::{
     code::{Derivation, ProgramId},
     evm::{
@@ -119,6 +120,11 @@ impl Executor {
         };
         after.transient.clone_from(&self.transient);
         after.with_mapping_paths(paths.unwrap_or_default())
+    }
+
+    /// The arguments of each function that has [returned](Self::returned).
+    pub fn returned_arguments(&self) -> &[UsedArguments] {
+        if self.succeeded { &self.evm.inner.ctx.chain.recorder.kept.arguments } else { &[] }
     }
 
     /// The functions that returned in the last call and were not rolled back, each by its code and selector.

@@ -1,5 +1,6 @@
 //! [`Kept`] is the part of a transaction that was not rolled back, by a revert or at the end of an annotation.
 
+use super::arguments::UsedArguments;
 use crate::{code::ProgramId, evm::observation::BlockVisit};
 
 #[derive(Debug, Default)]
@@ -8,6 +9,8 @@ pub(in crate::evm) struct Kept {
     pub(in crate::evm) blocks: Vec<BlockVisit>,
     /// The code and the selector of the frames that returned.
     pub(in crate::evm) returned: Vec<(ProgramId, [u8; 4])>,
+    /// The arguments of each of those frames.
+    pub(in crate::evm) arguments: Vec<UsedArguments>,
     /// Indices into the observation's writes.
     pub(in crate::evm) writes: Vec<usize>,
 }
@@ -32,6 +35,7 @@ impl Kept {
     pub(super) fn truncate(&mut self, checkpoint: Checkpoint) {
         self.blocks.truncate(checkpoint.blocks);
         self.returned.truncate(checkpoint.returned);
+        self.arguments.truncate(checkpoint.returned);
         self.writes.truncate(checkpoint.writes);
     }
 }

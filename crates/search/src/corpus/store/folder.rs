@@ -3,8 +3,9 @@
 
 use bellwether_finding::{Saved, check_format};
 use bellwether_source::{
-    compile::{StoredFile, folders, hash, surplus, sweep, tagged, write_atomically},
+    compile::{StoredFile, folders, hash, surplus, sweep, tagged},
     project::{decode_unicode, read_unicode},
+    writes::write_cache,
 };
 use bellwether_world::harness::Key;
 use std::{
@@ -262,10 +263,10 @@ impl Store {
         }
         // Tries once more, because another server may just have removed the empty folder.
         let again = |error: std::io::Error| match error.kind() {
-            std::io::ErrorKind::NotFound => write_atomically(&path, text),
+            std::io::ErrorKind::NotFound => write_cache(&path, text),
             _ => Err(error),
         };
-        if let Err(error) = write_atomically(&path, text).or_else(again) {
+        if let Err(error) = write_cache(&path, text).or_else(again) {
             return self.give_up(&error.to_string());
         }
         let record = Record { name: name.clone(), bytes: text.len() as u64, number: self.next, prunes: false };
@@ -364,7 +365,7 @@ impl Store {
         for (key, kind, name) in files {
             let old = folder_of(&before, &key).join(kind.folder()).join(format!("{name}.json"));
             let Ok(text) = read_unicode(&old) else { continue };
-            if let Err(error) = write_atomically(&self.path(&key, kind, &name), &text) {
+            if let Err(error) = write_cache(&self.path(&key, kind, &name), &text) {
                 return self.give_up(&error.to_string());
             }
         }

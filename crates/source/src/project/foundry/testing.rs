@@ -15,13 +15,10 @@ use crate::project::{
 };
 
 /// Fills in the test settings of a project whose folders and remappings are known.
-pub(super) fn configure(project: &mut Project, toml: &FoundryToml) {
+pub(super) fn configure(project: &mut Project, toml: &FoundryToml, forge: Forge) {
     project.tools.chain = test_chain::read(|key| toml.get(key));
-    let forge = version::detect(&project.root, toml, &mut project.warnings);
     let chain = &mut project.tools.chain;
-    if let Forge::Known { version, .. } = &forge {
-        chain.forge_version = Some(version.clone());
-    }
+    chain.forge_version = forge.version().cloned();
     let allow_internal_expect_revert = chain.forge_version.as_ref().is_some_and(|pinned| pinned.major == 0);
     project.test_config =
         TestConfig { allow_internal_expect_revert, ..TestConfig::default() }.with_values(|key| toml.get(key));

@@ -318,3 +318,41 @@ fn a_wrong_value_that_reads_like_an_advisory_is_a_mistake() {
     assert!(project.warnings[0].message.contains("is not a known"), "{:?}", project.warnings);
     assert!(!project.is_advisory(&project.warnings[0]));
 }
+
+/// The target of an import in a file, from the root, under a release of forge. The project has `files` and its own `remappings`.
+fn remapped(forge: &str, files: &str, remappings: &str, (file, import): (&str, &str)) -> String {
+    let tree = Tree::new(&format!(
+        "//- .foundry-version\n{forge}\n//- foundry.toml\n//- remappings.txt\n{remappings}\n{files}"
+    ));
+    let project = tree.load("");
+    let applies = |context: &Option<String>| context.as_ref().is_none_or(|context| file.starts_with(context));
+    let first = project.remappings.iter().find(|it| applies(&it.context) && import.starts_with(&it.name)).unwrap();
+    project.relative(&Path::new(&first.path).join(&import[first.name.len()..]))
+}
+
+#[test]
+fn a_dependency_keeps_its_declared_remappings_from_forge_1_10_on() {
+    let dependency = |name: &str| {
+        format!(
+            "//- lib/{name}/foundry.toml\n[profile.default]\nremappings = ['units/=vendor/']\n\
+             //- lib/{name}/src/A.sol\n//- lib/{name}/vendor/U.sol\n"
+        )
+    };
+    let files = dependency("alpha") + &dependency("beta");
+    let import = ("lib/beta/src/A.sol", "units/U.sol");
+    assert_eq!(remapped("1.9.0", &files, "", import), "lib/alpha/vendor/U.sol");
+    assert_eq!(remapped("1.10.0", &files, "", import), "lib/beta/vendor/U.sol");
+    assert_eq!(remapped("1.10.0", &files, "units/=mine/", import), "mine/U.sol");
+    assert_eq!(remapped("1.10.0", &files, "units/U.sol=mine/V.sol", import), "mine/V.sol");
+    // A name that only one dependency declares stays available to the project.
+    assert_eq!(remapped("1.10.0", &dependency("beta"), "", ("src/A.sol", "units/U.sol")), "lib/beta/vendor/U.sol");
+}
+
+#[test]
+fn a_dependency_imports_its_own_copy_of_a_package_from_forge_1_8_on() {
+    let files = "//- lib/math/src/M.sol\n//- lib/beta/src/A.sol\n//- lib/beta/lib/math/src/M.sol\n";
+    let import = ("lib/beta/src/A.sol", "math/M.sol");
+    assert_eq!(remapped("1.7.1", files, "", import), "lib/math/src/M.sol");
+    assert_eq!(remapped("1.8.0", files, "", import), "lib/beta/lib/math/src/M.sol");
+    assert_eq!(remapped("1.8.0", files, "", ("src/A.sol", "math/M.sol")), "lib/math/src/M.sol");
+}

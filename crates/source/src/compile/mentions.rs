@@ -1,17 +1,24 @@
-//! [`Callers`] are the definitions that may lead to mutated code, so that other tests need not run all their inputs. They are
-//! found by name, which also follows calls through interfaces, selectors and signatures, and errs towards too many.
+//! [`Mentions`] find the definitions that may lead to some code without running it. They go by name, which also follows calls
+//! through interfaces, selectors and signatures, and errs towards too many.
 
-use super::mutant::Mutant;
+use super::build::Build;
 use alloy_primitives::hex;
-use bellwether_source::compile::{Build, NodeKind, SourceId, Span};
-use bellwether_syntax::{Syntax, Tree};
+use bellwether_syntax::{NodeKind, SourceId, SourceRange, Span, Syntax, Tree};
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 /// The length of a selector as a hexadecimal literal.
 const SELECTOR_LENGTH: usize = 10;
 
+/// The definitions of a build, by the words in them.
+pub struct Mentions<'a> {
+    build: &'a Build,
+    definitions: Vec<Definition<'a>>,
+    by_word: HashMap<String, Vec<Definition<'a>>>,
+}
+
+/// The definitions that may lead to some code.
 #[derive(Debug, Default)]
-pub(super) struct Callers {
+pub struct Callers {
     names: HashSet<String>,
     /// The files with a `setUp()` among the callers. It may store a call for its tests.
     setups: BTreeSet<String>,
@@ -27,29 +34,30 @@ struct Definition<'a> {
     span: Span,
 }
 
-impl Callers {
-    pub(super) fn of(build: &Build, mutants: &[&Mutant]) -> Self {
+impl<'a> Mentions<'a> {
+    pub fn of(build: &'a Build) -> Self {
         let definitions = definitions(build);
-        let mut mentioning = HashMap::<String, Vec<Definition<'_>>>::new();
+        let mut by_word = HashMap::<String, Vec<Definition<'_>>>::new();
         for definition in &definitions {
             for word in words(definition.span.text(&build.source(definition.source).text)) {
-                mentioning.entry(word).or_default().push(*definition);
+                by_word.entry(word).or_default().push(*definition);
             }
         }
+        Self { build, definitions, by_word }
+    }
 
-        let mut callers = Self::default();
+    pub fn callers(&self, code: impl IntoIterator<Item = SourceRange>) -> Callers {
+        let mut callers = Callers::default();
         let mut open = Vec::new();
-        for mutant in mutants {
-            let is_mutated = |it: &&Definition<'_>| {
-                build.source(it.source).name == mutant.source.name && it.span.contains(mutant.span)
-            };
-            match definitions.iter().find(is_mutated) {
+        for (source, span) in code {
+            match self.definitions.iter().find(|it| it.source == source && it.span.contains(span)) {
                 Some(definition) => open.push(*definition),
                 None => callers.has_unnamed = true,
             }
         }
+        let mut followed = HashSet::new();
         while let Some(Definition { name, source, span }) = open.pop() {
-            let source = build.source(source);
+            let source = self.build.source(source);
             match name {
                 "" => callers.has_unnamed = true,
                 "setUp" => drop(callers.setups.insert(source.name.clone())),
@@ -57,7 +65,9 @@ impl Callers {
                     let node = source.semantics.nodes_of(NodeKind::Function).find(|node| node.span == span);
                     let selector = node.and_then(|node| node.selector).map(hex::encode_prefixed);
                     for word in selector.into_iter().chain([name.to_owned()]) {
-                        open.extend(mentioning.remove(&word).unwrap_or_default());
+                        if followed.insert(word.clone()) {
+                            open.extend(self.by_word.get(&word).into_iter().flatten());
+                        }
                     }
                     callers.names.insert(name.to_owned());
                 }
@@ -65,10 +75,17 @@ impl Callers {
         }
         callers
     }
+}
 
-    /// Whether a test with this name, which can see these files, may lead to a mutant.
-    pub(super) fn include(&self, test: &str, visible: &BTreeSet<String>) -> bool {
-        self.has_unnamed || self.names.contains(test) || !self.setups.is_disjoint(visible)
+impl Callers {
+    /// Whether a test with this name, which can see these files, may lead to the code.
+    pub fn include(&self, test: &str, visible: &BTreeSet<String>) -> bool {
+        self.has_unnamed || self.has_name(test) || !self.setups.is_disjoint(visible)
+    }
+
+    /// Whether a definition with this name leads to the code by names alone.
+    pub fn has_name(&self, name: &str) -> bool {
+        self.names.contains(name)
     }
 }
 
