@@ -153,8 +153,7 @@ fn why_incomplete(arguments: &Arguments, projects: &[Prepared], report: &Report)
     if !arguments.contract.is_empty() && arguments.contract.iter().all(is_compiled) {
         return None;
     }
-    let mut failed = projects.iter().flat_map(|it| it.build.failed.iter().map(|file| (&it.project, file)));
-    let (_, file) = failed.find(|(project, file)| project.root.join(file).is_file())?;
+    let file = projects.iter().find_map(Prepared::broken_file)?;
     Some(format!("{file} does not compile; fix it, or leave it out with `exclude`"))
 }
 

@@ -12,8 +12,9 @@ use std::collections::BTreeSet;
 
 pub(super) fn report(subject: &Subject, build: &Build, tests: &Tests, result: &mut CheckOutput) {
     let Some(edits) = &subject.edits else { return };
-    let not_run =
-        Vec::from_iter(tests.list.iter().filter(|test| test.verdict.runs == 0 && test.verdict.gap().is_some()));
+    // A fuzz test that only lacks some of its runs has run.
+    let is_short_of_runs = |test: &Test| test.verdict.is_queued() && test.verdict.runs > 0;
+    let not_run = Vec::from_iter(tests.list.iter().filter(|it| it.verdict.gap().is_some() && !is_short_of_runs(it)));
     let not_compiled = test_files_with_errors(subject, build);
     if not_run.is_empty() && not_compiled.is_empty() {
         return;

@@ -55,6 +55,8 @@ pub(super) struct Prepared {
     pub(super) contracts: u64,
     /// The selected contracts in `--contract` syntax; `None` selects all.
     pub(super) chosen: Option<Vec<String>>,
+    /// Whether the command names one of its files, and not a folder.
+    is_one_file: bool,
     /// The target lines.
     pub(super) targets: Vec<Lines>,
 }
@@ -111,6 +113,7 @@ impl Prepared {
         let progress = Progress::new(arguments, &name, alone);
         let compiler = Compiler::of_project(toolchain, &project, arguments.trust);
         let file = given_file(given, &project)?;
+        let is_one_file = file.is_some();
         let mut chosen = file.as_deref().map(|file| arguments.contracts_in(file));
         let mut compiler = compiler.with_listener(progress.compiling()).only(file.clone());
         let mut options = arguments.options(0, None)?;
@@ -132,7 +135,7 @@ impl Prepared {
             chosen = Some(names.map(|(file, name)| format!("{file}:{name}")).collect());
         }
         let contracts = contracts.len() as u64;
-        let prepared = Self { name, alone, project, build, builds, contracts, chosen, targets: Vec::new() };
+        let prepared = Self { name, alone, project, build, builds, contracts, chosen, is_one_file, targets: Vec::new() };
         if !prepared.is_compiling() {
             prepared.report_build(report);
         }
@@ -144,6 +147,14 @@ impl Prepared {
         let options = arguments.options(seed, executions)?;
         let contracts = self.chosen.clone().unwrap_or(options.contracts);
         Ok(Options { contracts, targets: self.targets.clone(), ..options })
+    }
+
+    /// A file in scope that does not compile. If one file was named and has compiled, no other is in scope.
+    pub(super) fn broken_file(&self) -> Option<&String> {
+        if self.is_one_file && self.contracts > 0 {
+            return None;
+        }
+        self.build.failed.iter().find(|file| self.project.root.join(file).is_file())
     }
 
     fn is_compiling(&self) -> bool {

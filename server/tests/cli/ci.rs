@@ -140,13 +140,13 @@ fn act(folder: &Path, inputs: &[(&str, &str)]) -> (Option<i32>, String, String) 
 }
 
 #[test]
-fn a_strict_action_fails_for_a_file_that_does_not_compile() {
+fn the_action_fails_for_a_file_that_does_not_compile() {
     let folder = repository();
     std::fs::write(folder.path().join("src/Counter.sol"), SOUND).unwrap();
     std::fs::write(folder.path().join("src/Broken.sol"), "pragma solidity ^0.8.20; contract {").unwrap();
     let inputs = |strict| [("BELLWETHER_STRICT", strict), ("BELLWETHER_SECONDS", "2")];
     let codes = ["false", "true"].map(|strict| act(folder.path(), &inputs(strict)).0);
-    assert_eq!(codes, [Some(0), Some(1)]);
+    assert_eq!(codes, [Some(2), Some(1)]);
 }
 
 #[test]

@@ -167,8 +167,7 @@ impl Observed {
     fn start_in_revm(&mut self, mut init: FrameInit) -> Result<Option<FrameResult>, ContextError<Infallible>> {
         let mut own_deployment_value = None;
         if let FrameInput::Create(create) = &mut init.frame_input
-            && init.depth == 0
-            && create.caller() == self.creates_at
+            && create.scheme() == (CreateScheme::Custom { address: create.caller() })
         {
             own_deployment_value = Some(create.value());
             self.inner.ctx.journaled_state.load_account_mut(self.creates_at)?.set_nonce(0);

@@ -109,7 +109,7 @@ fn findings_and_sequences_with_secrets_or_shared_transactions_replay() {
         fs::remove_file(file).unwrap();
     }
     assert!(files(&project.path("corpus")).iter().any(|file| read(file)["format"] == 4));
-    let report = fuzz(&project, "--trust --contract SafeTest --executions 30 --corpus corpus", 1);
+    let report = fuzz(&project, "--trust --contract SafeTest --executions 35 --corpus corpus", 1);
     assert_eq!(report["tests"]["failed"], 1);
 }
 
