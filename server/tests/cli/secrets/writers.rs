@@ -149,14 +149,19 @@ fn each_command_is_known_to_write_or_not() {
     let writers = WRITERS.iter().filter_map(|run| run.split(' ').next());
     assert_eq!(commands, writers.chain(READERS).collect());
 
-    let mut client = Client::start();
-    let commands = client.initialize(crate::client::vscode(), None, json!({}))["capabilities"]["executeCommandProvider"]["commands"].take();
-    let commands: BTreeSet<String> = serde_json::from_value(commands).unwrap();
+    // A client without code action literals is offered commands in their place.
+    let mut commands = BTreeSet::new();
+    for capabilities in [crate::client::vscode(), json!({ "workspace": { "applyEdit": true } })] {
+        let mut client = Client::start();
+        let offer = client.initialize(capabilities, None, json!({}));
+        let offered = offer["capabilities"]["executeCommandProvider"]["commands"].as_array().unwrap();
+        commands.extend(offered.iter().map(|command| command.as_str().unwrap().to_owned()));
+        client.shut_down();
+    }
     assert_eq!(
         commands,
         EDITING_COMMANDS.iter().chain(&OTHER_COMMANDS).map(|name| format!("bellwether.{name}")).collect()
     );
-    client.shut_down();
 }
 
 #[test]
@@ -173,9 +178,21 @@ fn no_command_loses_a_save_or_writes_a_secret() {
     }
     assert!(refusals.contains("Feed.t.sol has changed meanwhile"), "{refusals}");
 
-    let said = String::from_iter(WRITERS.map(|arguments| run(&planted, arguments)));
+    let mut said = String::new();
+    for arguments in WRITERS {
+        // Each command starts without what the others wrote.
+        for file in sources(&planted).iter().filter(|file| file.to_string_lossy().ends_with(".bellwether.t.sol")) {
+            fs::remove_file(file).unwrap();
+        }
+        planted.repository.write("src/Feed.sol", &FEED.replace("x < 9", "x < 8"));
+        planted.repository.write("test/Feed.t.sol", TEST);
+        planted.repository.write("test/Notes.t.sol", "");
+        said += &run(&planted, arguments);
+        planted.assert_clean_files(&planted.path("src"));
+        planted.assert_clean_files(&planted.path("test"));
+    }
     assert!(said.contains(" written to ") && said.contains("[secret .env.key]"), "{said}");
-    for folder in [planted.path("src"), planted.path("test"), planted.path("out"), planted.cache()] {
+    for folder in [planted.path("out"), planted.cache()] {
         planted.assert_clean_files(&folder);
     }
 }
@@ -246,6 +263,7 @@ fn no_code_action_loses_a_save_or_writes_a_secret() {
                 let fixed = text.replace("assert(", "require(");
                 client.change(&source, json!([{ "text": fixed }]));
                 client.save(&source, &fixed);
+                while !client.question().contains("is fixed") {}
                 offered(&mut client, &test, name)
             }
             _ => offered(&mut client, &source, name),
@@ -259,7 +277,7 @@ fn no_code_action_loses_a_save_or_writes_a_secret() {
         if name == "pinFact" {
             // Its test goes to a file that is not open, so no version protects that.
             let pin =
-                offered(&mut client, &source, name).into_iter().find(|it| it["title"].to_string().contains("caller"));
+                offered(&mut client, &source, name).into_iter().find(|it| it["title"].to_string().contains("“who”"));
             let file = planted.path("test/FeedInFeedTest.bellwether.t.sol");
             fs::write(&file, "").unwrap();
             while_saving(std::slice::from_ref(&file), name, || {
