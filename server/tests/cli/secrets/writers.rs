@@ -191,10 +191,9 @@ fn no_command_loses_a_save_or_writes_a_secret() {
         planted.assert_clean_files(&planted.path("src"));
         planted.assert_clean_files(&planted.path("test"));
     }
-    assert!(said.contains(" written to ") && said.contains("[secret .env.key]"), "{said}");
-    for folder in [planted.path("out"), planted.cache()] {
-        planted.assert_clean_files(&folder);
-    }
+    assert!(said.contains(" written to "), "{said}");
+    assert!(planted.assert_clean_files(&planted.path("out")).contains("[secret .env.key]"));
+    planted.assert_clean_files(&planted.cache());
 }
 
 fn actions(client: &mut Client, file: &Path) -> Vec<Value> {
@@ -236,6 +235,8 @@ fn no_code_action_loses_a_save_or_writes_a_secret() {
     let options = json!({ "trusted": true, "workers": 1, "seed": 1 });
     let mut client = Client::start_with(|command| planted.enter(command)).initialized(&planted.path(""), options);
     let (source, test) = (planted.path("src/Feed.sol"), planted.path("test/Feed.t.sol"));
+    // Each test that it asks for is followed by offers.
+    client.ignores_questions = true;
     let text = client.open(&source);
     client.open(&test);
     let is_assertion = |shown: &&Value| shown["code"] == "assertion";
@@ -263,7 +264,6 @@ fn no_code_action_loses_a_save_or_writes_a_secret() {
                 let fixed = text.replace("assert(", "require(");
                 client.change(&source, json!([{ "text": fixed }]));
                 client.save(&source, &fixed);
-                while !client.question().contains("is fixed") {}
                 offered(&mut client, &test, name)
             }
             _ => offered(&mut client, &source, name),
