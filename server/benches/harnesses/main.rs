@@ -3,6 +3,7 @@
 
 #![allow(clippy::disallowed_macros, reason = "a benchmark's output is not the protocol")]
 
+mod baseline;
 #[path = "../../tests/client/mod.rs"]
 mod client;
 #[allow(dead_code, reason = "shared with another benchmark")]
@@ -29,7 +30,8 @@ const FIRST_SEED: u64 = 101;
 struct Arguments {
     /// A trusted Foundry project with its dependencies in place, and without tests that fork.
     folder: PathBuf,
-    /// A Foundry test contract, or `CONTRACT=FILE.yaml` for an Echidna harness, which Recon runs.
+    /// A Foundry test contract, or `CONTRACT=FILE.yaml` for an Echidna harness, which Recon runs. Except with `--speed`, the
+    /// contract may be `FILE.sol:CONTRACT`.
     #[arg(required = true)]
     harnesses: Vec<String>,
     /// The time of each tool, for each harness and seed.
@@ -41,6 +43,9 @@ struct Arguments {
     /// The executable to measure.
     #[arg(long, value_name = "PATH", default_value = env!("CARGO_BIN_EXE_bellwether"))]
     binary: PathBuf,
+    /// Compares with the search of this earlier executable and with its random walk, in place of another tool.
+    #[arg(long, value_name = "PATH", conflicts_with = "speed")]
+    baseline: Option<PathBuf>,
     /// Holds the copy of the project.
     #[arg(long, value_name = "DIR", default_value = concat!(env!("CARGO_TARGET_TMPDIR"), "/harnesses"))]
     work: PathBuf,
@@ -62,8 +67,20 @@ struct Arguments {
 }
 
 fn main() {
-    let Arguments { folder, harnesses, seconds, our_seconds, binary, work, seeds, recon, speed, forge_runs, .. } =
-        Arguments::parse();
+    let Arguments {
+        folder,
+        harnesses,
+        seconds,
+        our_seconds,
+        binary,
+        baseline,
+        work,
+        seeds,
+        recon,
+        speed,
+        forge_runs,
+        ..
+    } = Arguments::parse();
     let folder = folder.canonicalize().unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
     let copy = ProjectCopy::new(&folder, work.join(folder.file_name().unwrap()));
     if speed {
@@ -80,15 +97,28 @@ fn main() {
         }
         return;
     }
+    if let Some(baseline) = baseline {
+        println!("{}", baseline::HEADER);
+        for harness in &harnesses {
+            baseline::compare(
+                &Attempt::of(&copy, harness, seconds),
+                &binary,
+                &baseline,
+                FIRST_SEED..FIRST_SEED + seeds,
+            );
+        }
+        return;
+    }
     println!("| harness | tests | other tool | broken: ours | theirs | only theirs | calls a second: ours | theirs |");
     println!("|---|---:|---|---:|---:|---|---:|---:|");
     for harness in &harnesses {
-        let (contract, config) = harness.split_once('=').map_or((&harness[..], None), |it| (it.0, Some(it.1)));
+        let first = Attempt::of(&copy, harness, 1);
+        let Attempt { contract, config, .. } = first;
         // The first run includes compilation.
-        let (_, tests) = Attempt { copy: &copy, contract, config, seed: 0, seconds: 1 }.bellwether(&binary);
+        let (_, tests) = first.bellwether(&binary);
         let (ours, theirs): (Vec<Run>, Vec<Run>) = (FIRST_SEED..FIRST_SEED + seeds)
             .map(|seed| {
-                let attempt = Attempt { copy: &copy, contract, config, seed, seconds };
+                let attempt = Attempt { seed, seconds, ..first };
                 let (ours, _) = Attempt { seconds: our_seconds.unwrap_or(seconds), ..attempt }.bellwether(&binary);
                 (ours, if config.is_some() { attempt.recon(&recon) } else { attempt.forge(tests) })
             })

@@ -16,6 +16,8 @@ use std::{
 pub(crate) struct Attempt<'a> {
     pub(crate) copy: &'a ProjectCopy,
     pub(crate) contract: &'a str,
+    /// The contract's file. If it is given, Bellwether compiles only that and its imports.
+    pub(crate) file: Option<&'a str>,
     /// Echidna's configuration file.
     pub(crate) config: Option<&'a str>,
     pub(crate) seed: u64,
@@ -29,13 +31,28 @@ pub(crate) struct Run {
     /// Calls of targets in `seconds`, without those of invariants.
     pub(crate) calls: u64,
     pub(crate) seconds: f64,
+    /// All of Bellwether's transactions.
+    pub(crate) transactions: u64,
 }
 
-impl Attempt<'_> {
+impl<'a> Attempt<'a> {
+    /// Reads `[FILE:]CONTRACT[=ECHIDNA.yaml]`.
+    pub(crate) fn of(copy: &'a ProjectCopy, harness: &'a str, seconds: u64) -> Self {
+        let (contract, config) = harness.split_once('=').map_or((harness, None), |it| (it.0, Some(it.1)));
+        let (file, contract) = contract.split_once(':').map_or((None, contract), |it| (Some(it.0), it.1));
+        Self { copy, contract, file, config, seed: 0, seconds }
+    }
+
     /// Also returns the number of tests.
     pub(crate) fn bellwether(&self, binary: &Path) -> (Run, u64) {
+        self.bellwether_without(binary, "")
+    }
+
+    /// Switches off these stages, which are separated by commas.
+    pub(crate) fn bellwether_without(&self, binary: &Path, stages: &str) -> (Run, u64) {
         let mut fuzz = Command::new(binary);
-        fuzz.current_dir(&self.copy.root).args(["fuzz", "--trust", "--workers=1", "--format=json"]);
+        fuzz.env("BELLWETHER_WITHOUT_STAGES", stages);
+        fuzz.current_dir(&self.copy.root).args(["fuzz", "--trust", "--workers=1", "--format=json"]).args(self.file);
         fuzz.args([
             "--contract",
             self.contract,
@@ -56,8 +73,9 @@ impl Attempt<'_> {
         let count = tests.iter().filter_map(|test| test["name"].as_str()).filter(is_shared).count();
         let invariants = tests.iter().filter(|test| test["signature"].as_str().is_some_and(|it| it.ends_with("()")));
         let checks: u64 = invariants.filter_map(|test| test["runs"].as_u64()).sum();
-        let calls = report["executions"].as_u64().unwrap().saturating_sub(checks);
-        (Run { broken, calls, seconds: report["elapsed_ms"].as_f64().unwrap() / 1000.0 }, count.max(1) as u64)
+        let transactions = report["executions"].as_u64().unwrap();
+        let seconds = report["elapsed_ms"].as_f64().unwrap() / 1000.0;
+        (Run { broken, calls: transactions.saturating_sub(checks), seconds, transactions }, count.max(1) as u64)
     }
 
     /// forge runs one campaign for each test, so the tests share the time. Only invariants that hold count for its speed.
