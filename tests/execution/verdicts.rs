@@ -115,6 +115,19 @@ fn in_assertion_mode_each_use_of_a_helper_is_a_finding() {
 }
 
 #[test]
+fn in_assertion_mode_a_failure_in_a_helper_leaves_it_a_goal_for_other_functions() {
+    let source = "pragma solidity ^0.8.20;
+        contract Harness { uint last;
+            function t(bool holds) internal pure { if (!holds) { assert(false); } }
+            function easy(uint8 x) external { last = x; t(x < 100); } //= failed
+            function product(uint64 x) external { last = x; t(uint(x) * 7 + 1 != 7_000_000_000_000_078); } //= failed
+            function quotient(uint x) external view { t(x / 11 != 123_456_789_123_456); } //= failed
+            function sound(uint8 x) external { last = x; t(last < 256); } //= passed
+        }";
+    check(source, "//- echidna.yaml\ntestMode: assertion\n", 10_000);
+}
+
+#[test]
 fn in_assertion_mode_an_assert_before_0_8_is_an_error() {
     let source =
         "pragma solidity ^0.6.0;\ncontract Old { function half(uint x) public pure { assert(x < 9); } } //= failed";

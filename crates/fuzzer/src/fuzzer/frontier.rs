@@ -4,6 +4,7 @@
 use super::{
     examples::Examples,
     feedback::{Facts, Feedback},
+    open_checks::OpenChecks,
     target_distance::{behind, distance_to_target},
 };
 use crate::{
@@ -53,6 +54,8 @@ const FRESH: u64 = 64;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Aim {
     Edge(Edge),
+    /// An edge through which another function of the harness has failed, in a call of this function.
+    SharedCheck(CallId, Edge),
     /// Another result of a property's comparison with this index, on which no branch depends.
     Verdict(CallId, usize),
     /// The first change of a variable in which a call stores the result of a comparison.
@@ -114,12 +117,13 @@ pub(super) struct Frontier {
     pub(super) passed_checks: Vec<Edge>,
     /// The functions that may evaluate a check, or write what it reads.
     pub(super) checked_functions: Vec<CallId>,
+    pub(super) open_checks: OpenChecks,
 }
 
 impl Aim {
     pub(super) fn goal(self) -> Goal {
         match self {
-            Self::Edge(edge) => Goal::Edge(edge),
+            Self::Edge(edge) | Self::SharedCheck(_, edge) => Goal::Edge(edge),
             Self::Verdict(_, index) => Goal::Verdict(index),
             Self::Flag(variable) => Goal::Flag(variable),
             Self::Change(_, variable) => Goal::Change(variable),
@@ -197,6 +201,14 @@ impl Feedback for Frontier {
                 if self.front(aim).is_some_and(|front| front.is_assertion) && !self.passed_checks.contains(&missed) {
                     self.passed_checks.push(missed);
                 }
+            } else if self.open_checks.would_fail_at(transaction.call, missed) {
+                let aim = Aim::SharedCheck(transaction.call, missed);
+                self.add(session, aim, context, Distance::of(branch), (state, transaction), || {
+                    Path::up_to(branches, index)
+                });
+            }
+            if facts.succeeded() {
+                self.open_checks.add_passing_edge(Edge::of(branch));
             }
             // The last four edges, in 16 bits each.
             context = context << 16 | spread(missed.number()) >> 48;
@@ -206,7 +218,11 @@ impl Feedback for Frontier {
 
 impl Frontier {
     pub(super) fn new(session: &Session) -> Self {
-        Self { checked_functions: checked_functions(&session.harness), ..Self::default() }
+        Self {
+            checked_functions: checked_functions(&session.harness),
+            open_checks: OpenChecks::of(session),
+            ..Self::default()
+        }
     }
 
     /// Considers a call that missed an aim at one part of its condition. Its path is made only if it is kept.
@@ -250,6 +266,7 @@ impl Frontier {
     pub(super) fn is_open(&self, aim: Aim, session: &Session, examples: &Examples) -> bool {
         match aim {
             Aim::Edge(edge) => self.is_open_edge(edge, session),
+            Aim::SharedCheck(function, edge) => self.open_checks.would_fail_at(function, edge),
             Aim::Verdict(..) => true,
             Aim::Flag(variable) => !examples.has_changed(variable),
             Aim::Change(function, variable) => !examples.is_changed_by(function, variable),
@@ -361,7 +378,7 @@ impl Frontier {
     pub(super) fn charge(&mut self, session: &Session, aim: Aim, part: u64, transactions: u64) {
         let Some(front) = self.front(aim) else { return };
         let factor = match aim {
-            Aim::Verdict(..) | Aim::Flag(_) | Aim::Change(..) => 4,
+            Aim::SharedCheck(..) | Aim::Verdict(..) | Aim::Flag(_) | Aim::Change(..) => 4,
             Aim::Edge(edge) => match distance_to_target(session, Objective::Edge(edge)) {
                 TargetDistance::Zero => 1,
                 TargetDistance::Blocks(blocks) if blocks < u32::MAX => 2,
@@ -397,6 +414,7 @@ impl Frontier {
 
     fn drop_reached(&mut self, session: &Session, examples: &Examples) {
         self.rejected.retain(|(_, violation)| !session.findings.settles(violation));
+        self.open_checks.close_failed(&session.call_records());
         let mut fronts = std::mem::take(&mut self.fronts);
         fronts.retain(|front| self.is_open(front.aim, session, examples));
         self.fronts = fronts;

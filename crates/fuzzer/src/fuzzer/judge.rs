@@ -100,6 +100,7 @@ impl Context {
                 let id = || finding_id(harness, &violation);
                 self.records.record_violation(transaction.call, violation, executor.observation(), id);
                 self.invariants.record_violation(transaction.call, violation);
+                self.frontier.open_checks.add_failure(transaction.call, executor.observation());
             }
             let runs = self.triage(violation, group, (state, transaction), executor);
             if is_stated(violation.oracle) {

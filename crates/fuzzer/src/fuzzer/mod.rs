@@ -33,6 +33,7 @@ mod migration;
 mod model;
 mod mutations;
 mod objectives;
+mod open_checks;
 mod patience;
 mod pick;
 mod properties;

@@ -11,7 +11,7 @@ use bellwether_oracle::{
     oracle::traits,
     proof::{Checked, Skip, SkipKind},
 };
-use bellwether_source::compile::{Build, ContractId, NodeKind};
+use bellwether_source::compile::{Build, ContractId};
 use bellwether_world::{
     harness::HarnessKind,
     input::{
@@ -196,19 +196,10 @@ pub(crate) fn verdicts(session: &Session, reported: &[Arc<Finding>]) -> Vec<Test
 }
 
 impl Results<'_> {
-    /// In assertion mode, each harness function is a test, except getters and forge-std functions. Functions of other
-    /// contracts are listed only if they fail.
+    /// In assertion mode, functions that are not tests are listed too if they fail.
     fn is_assertion_test(&self, call: CallId) -> bool {
         let harness = &self.session.harness;
-        let is_getter = || {
-            let definition = harness.definition(call).map(|(source, span)| (harness.build.source(source), span));
-            definition.is_some_and(|(source, span)| {
-                source.name.contains("forge-std/")
-                    || source.semantics.function_at(span).is_some_and(|node| node.kind == NodeKind::Getter)
-            })
-        };
-        harness.is_in_assertion_mode()
-            && (self.failure(call).is_some() || call == CallId::main(call.function) && !is_getter())
+        harness.is_assertion_test(call) || harness.is_in_assertion_mode() && self.failure(call).is_some()
     }
 
     /// A handler that fails an assertion is listed as a failed test, and the invariants keep their own verdicts.

@@ -276,6 +276,18 @@ impl Harness {
         self.crytic().is_some_and(CryticConfig::tests_assertions)
     }
 
+    /// In assertion mode, each function of the harness is a test, except getters and forge-std functions.
+    pub fn is_assertion_test(&self, call: CallId) -> bool {
+        let is_getter = || {
+            let definition = self.definition(call).map(|(source, span)| (self.build.source(source), span));
+            definition.is_some_and(|(source, span)| {
+                source.name.contains("forge-std/")
+                    || source.semantics.function_at(span).is_some_and(|node| node.kind == NodeKind::Getter)
+            })
+        };
+        self.is_in_assertion_mode() && call == CallId::main(call.function) && !is_getter()
+    }
+
     /// The configuration of an Echidna or Medusa harness.
     pub fn crytic(&self) -> Option<&CryticConfig> {
         self.crytic.as_deref()

@@ -13,7 +13,7 @@ use crate::fuzzer::{
     cost::USUAL_GAS,
     frontier::{Aim, Miss},
 };
-use bellwether_evm::evm::Executor;
+use bellwether_evm::evm::{Edge, Executor};
 use bellwether_search::corpus::State;
 use bellwether_world::{
     input::{Field, Transaction},
@@ -230,10 +230,11 @@ impl Approach<'_, '_> {
             }
             Some(comparison) => {
                 // Another miss has got past this part of the condition.
-                if comparison
-                    .taken
-                    .is_some_and(|taken| !cx.frontier.is_open(Aim::Edge(taken.other()), &cx.session, &cx.examples))
-                {
+                let is_passed = |taken: Edge| {
+                    !cx.frontier.is_open(Aim::Edge(taken.other()), &cx.session, &cx.examples)
+                        && !cx.frontier.open_checks.would_fail_at(self.miss.call.call, taken.other())
+                };
+                if comparison.taken.is_some_and(is_passed) {
                     self.penalty = 16;
                 }
                 comparison.places
@@ -375,7 +376,9 @@ impl Approach<'_, '_> {
             front.latest = None;
         }
         match self.aim {
-            Aim::Edge(_) | Aim::Change(..) => drop(self.chain.achieve(call.clone(), &self.miss.path, &[], 1)),
+            Aim::Edge(_) | Aim::SharedCheck(..) | Aim::Change(..) => {
+                drop(self.chain.achieve(call.clone(), &self.miss.path, &[], 1))
+            }
             Aim::Verdict(..) => self.measure_verdicts(&call),
             Aim::Flag(variable) => {
                 if self.chain.achieve(call.clone(), &self.miss.path, &[], 1) {

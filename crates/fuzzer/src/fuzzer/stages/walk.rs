@@ -10,6 +10,8 @@ use rand::RngExt;
 
 /// The transactions after which each function that has had no call gets one. Heuristic.
 const ROLL_CALL: u64 = 400;
+/// In assertion mode, the part of a walk's calls that go to the functions that have not failed. Heuristic.
+const OPEN_CHECK_CALLS: f64 = 0.8;
 
 #[derive(Default)]
 pub(super) struct Walk {
@@ -66,7 +68,7 @@ impl Stage for Walk {
             if budget.is_spent() || state.depth >= cx.max_depth {
                 return;
             }
-            let Some(transaction) = looked_for.take().or_else(|| related(cx, &state, Context::state_changing)) else {
+            let Some(transaction) = looked_for.take().or_else(|| related(cx, &state, next_transaction)) else {
                 break;
             };
             if let Some(next) = cx.execute_cheaply(executor, &state, transaction, KeepState::Yes, budget).next {
@@ -89,6 +91,14 @@ fn related(cx: &mut Context, state: &State, draw: fn(&mut Context) -> Option<Tra
     cx.reuse_arguments(state, &mut transaction);
     cx.session.harness.calls.draw_fixtures(&mut cx.rng, &mut transaction);
     Some(transaction)
+}
+
+/// The next call of a walk. In assertion mode, most calls go evenly to the functions that have not failed, views included.
+fn next_transaction(cx: &mut Context) -> Option<Transaction> {
+    match cx.frontier.open_checks.pick(&mut cx.rng) {
+        Some(function) if cx.rng.random_bool(OPEN_CHECK_CALLS) => Some(cx.generator.transaction(&mut cx.rng, function)),
+        _ => cx.state_changing(),
+    }
 }
 
 /// The last call of a walk. Half of the time it calls a function that needs other states, if there is one.
