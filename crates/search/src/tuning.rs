@@ -45,6 +45,8 @@ tuning! {
     call_from_state_weight: u32 = 20;
     /// The weight of a random walk of several calls.
     walk_weight: u32 = 30;
+    /// The part of its share that a solver keeps while it reaches less new code than the drawn stages, per mille.
+    least_earned: u64 = 1_000;
     /// Mutations of the last transaction of an entry when it is picked.
     mutations_per_entry: u32 = 16;
     /// The maximum number of state-changing calls in a walk.
@@ -186,6 +188,10 @@ tuning! {
     random_depth: usize = 24;
     /// `random_depth` in a test contract. Tuned on the time to break ten invariants, with seeds 1 to 16.
     test_random_depth: usize = 48;
+    /// `least_earned` in a harness with handlers. Tuned on three harnesses of scfuzzbench, with seeds 1 to 4.
+    handler_least_earned: u64 = 40;
+    /// `mutate_sequence_weight` in a harness with handlers, tuned likewise.
+    handler_mutate_sequence_weight: u32 = 15;
 }
 
 impl Tuning {
@@ -199,6 +205,17 @@ impl Tuning {
             max_walk: self.test_max_walk,
             random_depth: self.test_random_depth,
             ..self.clone()
+        }
+    }
+
+    /// The tuning for invariant tests and other harnesses with handlers. Random walks find most there, so the solvers wait until
+    /// those stall.
+    #[must_use]
+    pub fn of_handlers(&self) -> Self {
+        Self {
+            least_earned: self.handler_least_earned,
+            mutate_sequence_weight: self.handler_mutate_sequence_weight,
+            ..self.of_tests()
         }
     }
 }

@@ -59,6 +59,8 @@ pub(super) struct Context {
     pub(super) steered_for: Option<u64>,
     /// Transactions since new code was last reached.
     pub(super) stale: u64,
+    /// The transactions that have reached new code.
+    pub(super) discoveries: u64,
     /// Transactions since the fuzzer was created; the clock for waiting objectives.
     pub(super) clock: u64,
     /// The words that the dispatcher compares calldata with.
@@ -102,7 +104,13 @@ impl Context {
             generator.dictionary = dictionary(&session);
         }
         let is_test = harness.kind() != HarnessKind::Contract && harness.has_fixed_setup();
-        let tuning = if is_test { Arc::new(session.tuning.of_tests()) } else { session.tuning.clone() };
+        let tuning = if !is_test {
+            session.tuning.clone()
+        } else if harness.calls.has_handlers() {
+            Arc::new(session.tuning.of_handlers())
+        } else {
+            Arc::new(session.tuning.of_tests())
+        };
         let max_depth = harness.calls.rules().max_calls.map_or(tuning.max_depth, |calls| calls.min(tuning.max_depth));
         let mut experiments = Experiments::default();
         experiments.join(&session);
@@ -136,6 +144,7 @@ impl Context {
             target_calls: TargetCalls::of(&session.targets),
             steered_for: None,
             stale: 0,
+            discoveries: 0,
             clock: 0,
             selectors: selectors(harness),
             max_depth,

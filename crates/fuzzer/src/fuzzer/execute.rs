@@ -130,6 +130,7 @@ impl Context {
             feedback.observe(facts);
         }
         self.evaluations.observe(facts, &self.frontier.passed_checks);
+        self.discoveries += u64::from(facts.novelty.covers_more);
         self.stale = if facts.novelty.covers_more { 0 } else { self.stale + 1 };
         if facts.novelty.has_written && !self.puts_check_first {
             facts.session.sample_for_hints(facts.state, facts.transaction, facts.novelty.new_path);

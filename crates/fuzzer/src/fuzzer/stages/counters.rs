@@ -101,7 +101,7 @@ impl Stage for Counters {
         match cx.clock {
             ..START => Claim::Saving(START),
             EARLY.. => Claim::Share(shares::LATER_COUNTERS),
-            _ if cx.session.harness.programs.annotations().all.is_empty() => Claim::Share(shares::EARLY_COUNTERS),
+            _ if cx.session.harness.programs.annotations().all.is_empty() => Claim::Earned(shares::EARLY_COUNTERS),
             _ => Claim::Share(shares::COUNTERS_WITH_ANNOTATIONS),
         }
     }

@@ -17,6 +17,7 @@ mod low_gas;
 mod migrate;
 mod mutate_last;
 mod pay_in;
+mod progress;
 mod reach;
 mod recorded;
 mod rehearsed;
@@ -85,7 +86,7 @@ impl Stages {
             ("mutate-last", Box::new(mutate_last::MutateLast)),
             ("walk", Box::new(walk::Walk::of(calls))),
         ];
-        let mut stages = Self { scheduler: Scheduler::new(table.len()), table };
+        let mut stages = Self { scheduler: Scheduler::new(table.len(), cx.tuning.least_earned), table };
         stages.table.retain(|(name, _)| cx.uses(name));
         stages.join(&cx.session);
         stages
@@ -107,6 +108,7 @@ impl Stages {
         let meter = Meter::start();
         let left = budget.left();
         let experiments = cx.experiments.spent();
+        let discoveries = cx.discoveries;
         match turn.stage.or_else(|| self.draw(cx)) {
             Some(at) => {
                 let (name, stage) = &mut self.table[at];
@@ -119,7 +121,7 @@ impl Stages {
 
         // The experiments have a share of their own.
         let work = meter.read(left - budget.left()).saturating_sub(cx.experiments.spent() - experiments);
-        self.scheduler.charge(turn, work);
+        self.scheduler.charge(turn, work, cx.discoveries - discoveries);
     }
 
     fn next_turn(&mut self, cx: &mut Context) -> Turn {

@@ -48,7 +48,7 @@ impl Stage for Reach {
         }
         let has_calls = !cx.examples.is_empty() || cx.session.harness.calls.state_changing().is_empty();
         let share = if self.has_urgent_aim { shares::REACH_CHECK } else { shares::REACH_BRANCH };
-        Claim::Share(share).when(cx.clock >= START && has_calls)
+        Claim::Earned(share).when(cx.clock >= START && has_calls)
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {

@@ -54,7 +54,7 @@ impl Stage for JustMissed {
         if has_objective && queue.is_near_target() {
             Claim::Share(if cx.puts_check_first { shares::NEW_CHECK } else { shares::NEAR_TARGET })
         } else if has_objective && cx.stale >= cx.tuning.stale_after {
-            Claim::Share(self.share)
+            Claim::Earned(self.share)
         } else if cx.puts_check_first {
             Claim::None
         } else {

@@ -3,6 +3,7 @@
 //!
 //! Shares are in thousandths of all work, and are scaled down if they add up to more. All are heuristics.
 
+use super::progress::Progress;
 use crate::{
     stride::{Bid, Stride},
     work::TRANSACTION,
@@ -57,6 +58,8 @@ pub(super) enum Claim {
     /// It has nothing to do yet, and saves up its share of about this many transactions.
     Saving(u64),
     Share(u64),
+    /// This share if the stage has lately reached as much new code for its work as the drawn stages, and otherwise a part of it.
+    Earned(u64),
     /// It goes next, unless a new check comes first.
     Next,
     /// No later stage of the table runs before it.
@@ -89,11 +92,16 @@ pub(super) struct Scheduler {
     stride: Stride,
     /// The client that stands for all drawn stages.
     drawn: usize,
+    /// The recent progress of each client.
+    progress: Vec<Progress>,
+    /// The part of a [`Claim::Earned`] that a stage keeps however little it finds, in thousandths.
+    least_earned: u64,
 }
 
 impl Scheduler {
-    pub(super) fn new(stages: usize) -> Self {
-        Self { stride: Stride::new(stages + 1, SHORT_STEP), drawn: stages }
+    pub(super) fn new(stages: usize, least_earned: u64) -> Self {
+        let progress = vec![Progress::default(); stages + 1];
+        Self { stride: Stride::new(stages + 1, SHORT_STEP), drawn: stages, progress, least_earned }
     }
 
     /// Reads the claims in the order of the table, up to the first that cannot wait.
@@ -104,6 +112,7 @@ impl Scheduler {
                 Claim::None => self.stride.rest(stage, 0.0),
                 Claim::Saving(transactions) => self.stride.rest(stage, (transactions * TRANSACTION / ALL) as f64),
                 Claim::Share(share) => shares.push((stage, share.max(1))),
+                Claim::Earned(share) => shares.push((stage, self.earned(stage, share).max(1))),
                 Claim::Next if puts_check_first => shares.push((stage, BESIDE_NEW_CHECK)),
                 Claim::Next | Claim::First => return Turn::outside_shares(stage),
             }
@@ -114,8 +123,17 @@ impl Scheduler {
         Turn { stage: bid.map(|bid| bid.client).filter(|client| *client != self.drawn), bid }
     }
 
-    pub(super) fn charge(&mut self, turn: Turn, work: u64) {
+    /// The part of a share that a stage has earned.
+    fn earned(&self, stage: usize, share: u64) -> u64 {
+        let ratio = self.progress[stage].rate() / self.progress[self.drawn].rate();
+        let part = (ALL as f64 * ratio) as u64;
+        share * part.max(self.least_earned).min(ALL) / ALL
+    }
+
+    /// Charges a step, in which `discoveries` calls reached new code.
+    pub(super) fn charge(&mut self, turn: Turn, work: u64, discoveries: u64) {
         if let Some(bid) = turn.bid {
+            self.progress[bid.client].add_step(discoveries, work);
             self.stride.charge(bid, if work == 0 { SHORT_STEP } else { work });
         }
     }
@@ -132,7 +150,7 @@ mod tests {
         while done.iter().sum::<u64>() < 100_000 {
             let turn = scheduler.next(claims.into_iter(), puts_check_first);
             let stage = turn.stage.unwrap_or(2);
-            scheduler.charge(turn, costs[stage] * TRANSACTION);
+            scheduler.charge(turn, costs[stage] * TRANSACTION, 0);
             done[stage] += costs[stage];
         }
         done.map(|transactions| (transactions + 500) / 1_000)
@@ -143,7 +161,7 @@ mod tests {
 
         #[test]
         fn shares_do_not_depend_on_the_cost_of_steps(costs in prop::array::uniform3(4..200_u64)) {
-            let of = |shares: [u64; 2]| percents(&mut Scheduler::new(2), shares.map(Claim::Share), costs, false);
+            let of = |shares: [u64; 2]| percents(&mut Scheduler::new(2, ALL), shares.map(Claim::Share), costs, false);
             prop_assert_eq!(of([400, 100]), [40, 10, 50]);
             prop_assert_eq!(of([1_200, 600]), [60, 30, 10]);
         }
@@ -152,13 +170,31 @@ mod tests {
     #[test]
     fn a_new_check_goes_before_a_stage_that_is_next() {
         let claims = [Claim::Next, Claim::Share(NEW_CHECK)];
-        assert_eq!(percents(&mut Scheduler::new(2), claims, [8; 3], false), [100, 0, 0]);
-        assert_eq!(percents(&mut Scheduler::new(2), claims, [8; 3], true), [1, 96, 2]);
+        assert_eq!(percents(&mut Scheduler::new(2, ALL), claims, [8; 3], false), [100, 0, 0]);
+        assert_eq!(percents(&mut Scheduler::new(2, ALL), claims, [8; 3], true), [1, 96, 2]);
+    }
+
+    #[test]
+    fn a_solver_gets_its_share_only_while_it_keeps_up_with_the_drawn_stages() {
+        let mut scheduler = Scheduler::new(1, 40);
+        // The solver's percentage of the steps, once the shares have settled.
+        let mut percent = |[of_solver, of_drawn]: [u64; 2]| {
+            let steps = Vec::from_iter((0..20_000).map(|_| {
+                let turn = scheduler.next([Claim::Earned(500)].into_iter(), false);
+                scheduler.charge(turn, 64 * TRANSACTION, if turn.stage.is_some() { of_solver } else { of_drawn });
+                turn.stage.is_some()
+            }));
+            (steps[10_000..].iter().filter(|is_solver| **is_solver).count() + 50) / 100
+        };
+        assert_eq!(percent([0, 1]), 2);
+        assert_eq!(percent([0, 0]), 50);
+        assert_eq!(percent([1, 2]), 25);
+        assert_eq!(percent([9, 1]), 50);
     }
 
     #[test]
     fn only_a_stage_that_saves_catches_up() {
-        let mut scheduler = Scheduler::new(2);
+        let mut scheduler = Scheduler::new(2, ALL);
         percents(&mut scheduler, [Claim::None, Claim::Saving(50_000)], [8; 3], false);
         assert_eq!(percents(&mut scheduler, [Claim::Share(200); 2], [8; 3], false), [18, 28, 54]);
     }
