@@ -10,6 +10,21 @@ fn failing_lines(files: &str, contract: &str) -> Vec<u32> {
 }
 
 #[test]
+fn a_hard_coded_address_sends_calls_in_the_world_of_a_test() {
+    let files = "//- foundry.toml\n//- src/Gate.sol\npragma solidity ^0.8.20;
+        contract Gate { bool isOpen;
+            function open(uint word) external { isOpen = sha256(abi.encode(word)) == 0x2e3e8a4f7c6f1f0f5d0c0b0a09080706050403020100ffeeddccbbaa99887766; }
+            function relay() external view { require(isOpen && msg.sender == 0x1234567890123456789012345678901234567890); assert(false); } }
+        //- test/Gate.t.sol
+        import 'src/Gate.sol';
+        interface Vm { function store(address, bytes32, bytes32) external; }
+        contract GateTest { Gate gate;
+            function setUp() public { gate = new Gate(); Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).store(address(gate), 0, bytes32(uint(1))); }
+            function test_nothing() public {} }";
+    assert_eq!(failing_lines(files, "Gate"), [4]);
+}
+
+#[test]
 fn a_clone_has_the_immutable_arguments_that_its_factory_gives() {
     for (parameter, value) in [("", "address(new Meter())"), ("address code", "code"), ("Meter code", "address(code)")]
     {

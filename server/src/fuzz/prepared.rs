@@ -135,7 +135,8 @@ impl Prepared {
             chosen = Some(names.map(|(file, name)| format!("{file}:{name}")).collect());
         }
         let contracts = contracts.len() as u64;
-        let prepared = Self { name, alone, project, build, builds, contracts, chosen, is_one_file, targets: Vec::new() };
+        let prepared =
+            Self { name, alone, project, build, builds, contracts, chosen, is_one_file, targets: Vec::new() };
         if !prepared.is_compiling() {
             prepared.report_build(report);
         }

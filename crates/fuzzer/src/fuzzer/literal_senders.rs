@@ -9,8 +9,8 @@ use bellwether_world::{
     input::{Generator, Origin},
 };
 
-/// The most senders of a world, once literals are added. Heuristic.
-const MAX_SENDERS: usize = 7;
+/// The most literals that become senders. Heuristic.
+const MAX_LITERALS: usize = 3;
 
 impl Feedback for Generator {
     /// Adds the literal that a call compared its sender with.
@@ -24,9 +24,12 @@ impl Feedback for Generator {
         let others =
             equalities.filter(|it| it.left == sender || it.right == sender).map(|it| it.left ^ it.right ^ sender);
         for account in others.filter(|word| word.bit_len() <= 160).map(|word| Address::from_word(word.into())) {
-            let senders = &mut self.senders;
-            if senders.len() < MAX_SENDERS && !senders.contains(&account) && is_literal(&facts.session.harness, account)
-            {
+            let (senders, harness) = (&mut self.senders, &facts.session.harness);
+            // A test may have put code at the address, or forked a chain that has some.
+            if senders.contains(&account) || !is_literal(harness, account) || facts.state.snapshot.has_code(account) {
+                continue;
+            }
+            if senders.iter().filter(|sender| is_literal(harness, **sender)).count() < MAX_LITERALS {
                 senders.push(account);
             }
         }
@@ -45,7 +48,6 @@ fn is_literal(harness: &Harness, account: Address) -> bool {
     let word: U256 = account.into_word().into();
     let holds = |stage| harness.programs.get(harness.programs.id(harness.contract, stage)).constants().contains(&word);
     harness.kind() == HarnessKind::Contract
-        && !harness.has_fixed_setup()
         && word.bit_len() > 128
         && harness.calls.at(account).is_none()
         && (holds(Stage::Runtime) || holds(Stage::Creation))
