@@ -208,8 +208,8 @@ impl Tuning {
         }
     }
 
-    /// The tuning for invariant tests and other harnesses with handlers. Random walks find most there, so the solvers wait until
-    /// those stall.
+    /// The tuning for invariant tests and other harnesses with handlers and without fuzz tests. Random walks find most there, so
+    /// the solvers wait until those stall.
     #[must_use]
     pub fn of_handlers(&self) -> Self {
         Self {

@@ -24,7 +24,7 @@ const FILES: [&str; 6] = [
 ];
 
 /// The cheatcodes that generated tests call.
-pub(super) const CHEATCODES: [&str; 41] = [
+pub(super) const CHEATCODES: [&str; 42] = [
     "accesses(address account) external returns (bytes32[] memory reads, bytes32[] memory writes)",
     "chainId(uint256 id) external",
     "clearMockedCalls() external",
@@ -51,6 +51,7 @@ pub(super) const CHEATCODES: [&str; 41] = [
     "prank(address sender) external",
     "prank(address sender, address origin) external",
     "prevrandao(bytes32 word) external",
+    "readFile(string calldata path) external view returns (string memory)",
     "record() external",
     "recordLogs() external",
     "revertToState(uint256 id) external returns (bool)",

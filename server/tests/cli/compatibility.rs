@@ -350,15 +350,22 @@ fn stored_test_steps_run_without_their_test() {
 #[test]
 fn generated_tests_can_be_extended_and_pass_after_the_fix() {
     // Before 95989edc, a generated contract also ran the test that it inherited.
-    for (project, tests) in WITH_TESTS.map(sample).into_iter().zip([5, 5, 4, 4, 4]) {
+    for (release, tests) in WITH_TESTS.into_iter().zip([5, 5, 4, 4, 4]) {
+        let project = sample(release);
         project.add_copy(&project.path("generated"), "test");
         let output = run(&project, "test findings", 0);
         assert_eq!([" is already in ", " written to "].map(|words| output.matches(words).count()), [2, 1], "{output}");
         assert_eq!(fuzz(&project, "--executions 2000", 1)["tests"]["failed"], 3);
 
-        edit(&project, "src/Meter.sol", "total += amount;", "total += amount; require(total <= 300);");
         edit(&project, "src/Meter.sol", " / 2", "");
-        edit(&project, "src/Sale.sol", "assert", "require");
+        if release == "95c7fddc-tests" {
+            // Its tests make plain calls, which pass unchanged only if the fix does not revert.
+            edit(&project, "src/Meter.sol", "total += amount;", "if (total + amount <= 300) total += amount;");
+            edit(&project, "src/Sale.sol", "count > 0", "sold + count < 200");
+        } else {
+            edit(&project, "src/Meter.sol", "total += amount;", "total += amount; require(total <= 300);");
+            edit(&project, "src/Sale.sol", "assert", "require");
+        }
         assert_eq!(fuzz(&project, "--executions 2000", 0)["tests"]["passed"], tests);
     }
 }

@@ -63,7 +63,7 @@ fn annotations_get_squiggles_lenses_and_completion() {
     for (line, new) in [(2, "total"), (5, "#if_succeeds")] {
         let at =
             json!({ "textDocument": { "uri": uri(&path) }, "range": start(line), "context": { "diagnostics": [] } });
-        assert_eq!(client.request("textDocument/codeAction", at)[0]["edit"]["changes"][uri(&path)][0]["newText"], new);
+        assert_eq!(client.request("textDocument/codeAction", at)[0]["edit"]["documentChanges"][0]["edits"][0]["newText"], new);
     }
     client.shut_down_while_fuzzing();
 }
@@ -93,7 +93,7 @@ fn a_code_action_inserts_suggestions_into_the_edited_text() {
     let command = json!({ "command": action["command"]["command"], "arguments": action["command"]["arguments"] });
     client.request("workspace/executeCommand", command);
     let inserted = json!([{ "range": range(3), "newText": "//// #invariant sum(held) == issued;\n" }]);
-    assert_eq!(client.edit()["changes"][uri(&path)], inserted);
+    assert_eq!(client.edit()["documentChanges"][0]["edits"], inserted);
 
     let unknown = json!({ "command": "bellwether.suggestAnnotations", "arguments": [uri(&path), "Gone"] });
     let error = client.try_request("workspace/executeCommand", unknown).unwrap_err();
@@ -118,7 +118,7 @@ fn a_mistake_in_an_annotation_is_shown_at_its_word_before_the_save() {
             None => {
                 let at =
                     json!({ "textDocument": { "uri": uri(&path) }, "range": range, "context": { "diagnostics": [] } });
-                let fix = &client.request("textDocument/codeAction", at)[0]["edit"]["changes"][uri(&path)][0];
+                let fix = &client.request("textDocument/codeAction", at)[0]["edit"]["documentChanges"][0]["edits"][0];
                 assert_eq!(fix["newText"], ";");
             }
         }

@@ -240,7 +240,7 @@ contract Vault {
     assert_eq!(summary(&found), ["2 5 `Vault.Main` is not at the slot of `erc7201:example.main`"]);
     let request =
         json!({ "textDocument": { "uri": uri(&vault) }, "range": found[0]["range"], "context": { "diagnostics": [] } });
-    let edit = &client.request("textDocument/codeAction", request)[0]["edit"]["changes"][uri(&vault)][0];
+    let edit = &client.request("textDocument/codeAction", request)[0]["edit"]["documentChanges"][0]["edits"][0];
     assert_eq!(edit["newText"], "0x183a6125c38840424c4a85fa12bab2ab606c4b6d0e7cc73c0c06ba5300eab500");
     assert_eq!([&edit["range"]["start"]["character"], &edit["range"]["end"]["character"]], [28, 53]);
     client.shut_down();

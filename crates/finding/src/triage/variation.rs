@@ -7,7 +7,7 @@ use super::{
 use alloy_primitives::{U256, keccak256};
 use bellwether_evm::evm::CallNode;
 use bellwether_oracle::{
-    oracle::{OracleSet, UserCheck, breaks_authors_check, is_harness, is_stated, traits},
+    oracle::{OracleSet, UserCheck, is_harness, is_stated, traits},
     proof::Assumption,
 };
 use bellwether_world::{
@@ -75,7 +75,7 @@ pub(super) fn migration_arguments(case: &Case, _: &mut OracleSet) -> Option<Susp
 /// A harness checks contracts at hard-coded addresses, which the planner filled in place of the harness's own tool.
 pub(super) fn guessed_deployment(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
     let harness = &case.confirmed.harness;
-    if harness.source().is_real() || !is_harness(harness) || breaks_authors_check(&case.confirmed.violation) {
+    if harness.source().is_real() || !is_harness(harness) {
         return None;
     }
     let mut called = case.steps().last()?.nodes.iter().filter_map(|node| harness.calls.at(node.target));

@@ -104,9 +104,10 @@ impl Context {
             generator.dictionary = dictionary(&session);
         }
         let is_test = harness.kind() != HarnessKind::Contract && harness.has_fixed_setup();
+        let has_fuzz_tests = harness.calls.rules().properties.iter().any(|property| property.kind.is_drawn());
         let tuning = if !is_test {
             session.tuning.clone()
-        } else if harness.calls.has_handlers() {
+        } else if harness.calls.has_handlers() && !has_fuzz_tests {
             Arc::new(session.tuning.of_handlers())
         } else {
             Arc::new(session.tuning.of_tests())
@@ -116,7 +117,7 @@ impl Context {
         experiments.join(&session);
         Self {
             experiments,
-            has_untried_tests: harness.calls.rules().properties.iter().any(|property| property.kind.is_drawn()),
+            has_untried_tests: has_fuzz_tests,
             cost: Cost::of(harness.kind()),
             credit: Credit::default(),
             sampling: Sampling::default(),

@@ -101,7 +101,9 @@ fn strict_fails_for_everything_that_the_closing_line_counts() {
         let project = Project::files(&[("foundry.toml", ""), ("src/Till.sol", TILL), ("src/A.sol", &source)]);
         let (code, report, _) = fuzz(&project, "--executions=4000");
         let closing = report.lines().last().unwrap().split(" · ").find_map(|it| it.strip_prefix("not checked: "));
-        assert_eq!((code, closing.unwrap_or_default()), (0, gap), "{report}");
+        // A source that does not compile fails the run without `--strict` too.
+        let expected_code = if gap == "1 file" { 2 } else { 0 };
+        assert_eq!((code, closing.unwrap_or_default()), (expected_code, gap), "{report}");
         let (code, _, errors) = fuzz(&project, "--executions=4000 --strict");
         assert_eq!((code == 1, errors.contains("\n  src/A.sol")), (!gap.is_empty(), !gap.is_empty()), "{errors}");
     }
