@@ -31,6 +31,10 @@ fn replacement(before: &[Token<'_>], literal: &Token<'_>) -> Option<(usize, Stri
         [.., cast, _, prefix] if cast.text == "bytes32" && prefix.text == "hex" => Some((prefix.start, key(&origin))),
         [.., prefix] if prefix.text == "hex" => Some((prefix.start, format!("abi.encode({})", key(&origin)))),
         [.., prefix] if prefix.text == "unicode" => Some((prefix.start, whole_text(&origin))),
+        // Only a literal converts to `bytes` by itself.
+        [.., cheatcode, _] if cheatcode.text == "expectRevert" && is_text => {
+            Some((literal.start, format!("bytes({})", whole_text(&origin))))
+        }
         _ => is_text.then(|| (literal.start, whole_text(&origin))),
     }
 }

@@ -349,8 +349,8 @@ fn stored_test_steps_run_without_their_test() {
 
 #[test]
 fn generated_tests_can_be_extended_and_pass_after_the_fix() {
-    // Before 95989edc, a generated contract also ran the test that it inherited.
-    for (release, tests) in WITH_TESTS.into_iter().zip([5, 5, 4, 4, 4]) {
+    // Except in 95989edc and 743a1c45, a generated contract also runs the test that it inherits.
+    for (release, tests) in WITH_TESTS.into_iter().zip([5, 5, 4, 4, 5]) {
         let project = sample(release);
         project.add_copy(&project.path("generated"), "test");
         let output = run(&project, "test findings", 0);

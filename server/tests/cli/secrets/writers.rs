@@ -276,12 +276,16 @@ fn no_code_action_loses_a_save_or_writes_a_secret() {
         }
         if name == "pinFact" {
             // Its test goes to a file that is not open, so no version protects that.
-            let pin =
-                offered(&mut client, &source, name).into_iter().find(|it| it["title"].to_string().contains("“who”"));
+            let pins = offered(&mut client, &source, name);
             let file = planted.path("test/FeedInFeedTest.bellwether.t.sol");
             fs::write(&file, "").unwrap();
             while_saving(std::slice::from_ref(&file), name, || {
-                said += &client.try_request("workspace/executeCommand", pin.unwrap()).unwrap_err().to_string();
+                for pin in pins {
+                    match client.try_request("workspace/executeCommand", pin) {
+                        Ok(_) => client.edits_so_far().iter().for_each(|edit| assert_safe(&planted, edit)),
+                        Err(error) => said += &error.to_string(),
+                    }
+                }
             });
             fs::remove_file(file).unwrap();
         }
@@ -290,6 +294,7 @@ fn no_code_action_loses_a_save_or_writes_a_secret() {
         }
     }
     assert!(said.contains("would contain [secret ") && said.contains("has changed meanwhile"), "{said}");
+    assert!(!said.contains("would not compile"), "{said}");
     planted.assert_clean("the log", &client.shut_down_while_fuzzing());
     planted.assert_clean_files(&planted.cache());
 }
