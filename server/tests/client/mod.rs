@@ -58,8 +58,8 @@ pub(crate) struct Client {
     pub(crate) shown: VecDeque<Value>,
     /// Questions that the user was asked.
     pub(crate) questions: Vec<String>,
-    /// Whether questions may be left unread at the end.
-    pub(crate) ignores_questions: bool,
+    /// Whether questions and opened documents may be left unread at the end.
+    pub(crate) ignores_offers: bool,
     /// The action that the user takes when asked; none dismisses the question.
     pub(crate) choice: Option<&'static str>,
     /// The response to `workspace/configuration`.
@@ -145,7 +145,7 @@ impl Client {
             edits: VecDeque::new(),
             shown: VecDeque::new(),
             questions: Vec::new(),
-            ignores_questions: false,
+            ignores_offers: false,
             choice: None,
             settings: Value::Null,
             is_leaving: false,
@@ -483,8 +483,8 @@ impl Client {
         assert!(self.edits.is_empty(), "edits that nobody asked for: {:#?}", self.edits);
         // This offer follows a written test whenever its check ends.
         self.questions.retain(|question| !question.ends_with("fails until the bug is fixed."));
-        assert!(self.ignores_questions || self.questions.is_empty(), "asked, and nobody looked: {:#?}", self.questions);
-        assert!(self.shown.is_empty(), "opened, and nobody looked: {:#?}", self.shown);
+        assert!(self.ignores_offers || self.questions.is_empty(), "asked, and nobody looked: {:#?}", self.questions);
+        assert!(self.ignores_offers || self.shown.is_empty(), "opened, and nobody looked: {:#?}", self.shown);
         assert!(self.complaints.is_empty(), "the server complained: {:#?}", self.complaints);
         self.input = None;
         self.log.take().unwrap().join().unwrap()

@@ -63,7 +63,10 @@ fn annotations_get_squiggles_lenses_and_completion() {
     for (line, new) in [(2, "total"), (5, "#if_succeeds")] {
         let at =
             json!({ "textDocument": { "uri": uri(&path) }, "range": start(line), "context": { "diagnostics": [] } });
-        assert_eq!(client.request("textDocument/codeAction", at)[0]["edit"]["documentChanges"][0]["edits"][0]["newText"], new);
+        assert_eq!(
+            client.request("textDocument/codeAction", at)[0]["edit"]["documentChanges"][0]["edits"][0]["newText"],
+            new
+        );
     }
     client.shut_down_while_fuzzing();
 }

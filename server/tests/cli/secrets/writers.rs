@@ -235,8 +235,8 @@ fn no_code_action_loses_a_save_or_writes_a_secret() {
     let options = json!({ "trusted": true, "workers": 1, "seed": 1 });
     let mut client = Client::start_with(|command| planted.enter(command)).initialized(&planted.path(""), options);
     let (source, test) = (planted.path("src/Feed.sol"), planted.path("test/Feed.t.sol"));
-    // Each test that it asks for is followed by offers.
-    client.ignores_questions = true;
+    // Each test that it asks for is opened, and followed by offers.
+    client.ignores_offers = true;
     let text = client.open(&source);
     client.open(&test);
     let is_assertion = |shown: &&Value| shown["code"] == "assertion";
