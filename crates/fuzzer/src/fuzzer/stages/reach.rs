@@ -377,7 +377,7 @@ impl Approach<'_, '_> {
         }
         match self.aim {
             Aim::Edge(_) | Aim::SharedCheck(..) | Aim::Change(..) => {
-                drop(self.chain.achieve(call.clone(), &self.miss.path, &[], 1))
+                self.chain.achieve(call.clone(), &self.miss.path, &[], 1);
             }
             Aim::Verdict(..) => self.measure_verdicts(&call),
             Aim::Flag(variable) => {
