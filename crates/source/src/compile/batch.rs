@@ -504,6 +504,9 @@ impl<'a> Batch<'a> {
         for Message { diagnostic, at, .. } in warnings {
             warnings_by_file.entry(at.unwrap_or(usize::MAX)).or_default().push(diagnostic);
         }
+        // The draft of a generated test may hold a secret, and then so does its code.
+        let has_secret = |id: &FileId| crate::secrets::is_in(&graph.file(*id).text);
+        let with_secrets = Vec::from_iter(wanted.iter().map(|(id, _)| *id).filter(has_secret));
         for &(id, code) in wanted {
             // Positions in other files may move while this output is kept.
             let is_fixed = |file: &FileId| inputs.get(&id).is_none_or(|inputs| !code || inputs.inlined.contains(file));
@@ -524,7 +527,11 @@ impl<'a> Batch<'a> {
             };
             if let Some(file) = complete {
                 let key = self.key(id, code);
-                self.cache.insert(key, file);
+                if with_secrets.iter().any(|secret| graph.depends_on(id, *secret)) {
+                    self.cache.keep_in_memory(key, file);
+                } else {
+                    self.cache.insert(key, file);
+                }
             }
         }
         self.found.clear();

@@ -104,6 +104,11 @@ impl Cache {
             tracing::warn!(folder = %self.folder.display(), %error, "the cache cannot be written; compiled files are kept in memory only");
         }
         self.tidy = false;
+        self.keep_in_memory(key, file)
+    }
+
+    /// Like `insert`, for output that must not reach the disk.
+    pub(super) fn keep_in_memory(&mut self, key: String, file: CompiledFile) -> Arc<CompiledFile> {
         let file = Arc::new(file);
         self.files.insert(key, file.clone());
         file

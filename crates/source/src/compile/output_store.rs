@@ -26,7 +26,7 @@ impl OutputStore {
 
     /// The stored output for `input`, or else the result of `run`. A failure is not stored.
     pub(super) fn get_or_run<E>(&self, input: &str, run: impl FnOnce() -> Result<Value, E>) -> Result<Value, E> {
-        let Some(folder) = &self.folder else { return run() };
+        let Some(folder) = self.folder.as_ref().filter(|_| !crate::secrets::is_in(input)) else { return run() };
         let path = folder.join(hash([input]));
         if let Some(output) = fs::read(&path).ok().and_then(|text| deep_json::parse(&text).ok()) {
             return Ok(output);

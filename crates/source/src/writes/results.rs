@@ -19,7 +19,8 @@ pub fn write_cache(path: &Path, text: &str) -> io::Result<()> {
     write_source_cache(path, &mask_document(text, &[]))
 }
 
-/// Like [`write_cache`], for sources and the compiler's output. No test has contributed to them, and a mask would change code.
+/// Like [`write_cache`], for sources and the compiler's output. A mask would change code, so the caller leaves out
+/// the output of a source with a secret.
 pub fn write_source_cache(path: &Path, text: &str) -> io::Result<()> {
     let folder = path.parent().unwrap_or(Path::new("."));
     std::fs::create_dir_all(folder)?;
