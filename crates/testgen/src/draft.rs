@@ -119,7 +119,7 @@ pub(super) struct Draft {
     pub(super) wrapper: Option<String>,
     /// The file with the old version of an upgrade.
     pub(super) old_version: Option<Rc<OldVersionFile>>,
-    /// Names that the file may have in scope without mentioning them.
+    /// Names that the file may have in scope without mentioning them, and those of the functions of the contract's heirs.
     pub(super) in_scope: BTreeSet<String>,
 }
 
@@ -370,6 +370,8 @@ impl Frame<'_> {
         if self.target.is_in_place {
             let declared = sources.iter().flat_map(|id| &build.source(*id).semantics.declarations.contracts);
             draft.in_scope = declared.map(|it| it.name.clone()).collect();
+            let heirs = build.contracts.iter().filter(|it| build.semantics().inherits(it, parent.source, &parent.name));
+            draft.in_scope.extend(heirs.flat_map(|heir| heir.abi.functions()).map(|function| function.name.clone()));
             (draft.contract, draft.is_in_place) = (parent.name.clone(), true);
             return;
         }

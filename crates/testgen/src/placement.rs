@@ -110,7 +110,8 @@ fn insert(existing: &Existing<'_>, text: &str, mut draft: Draft, may_share: bool
     if let Some(twin) = host.and_then(|host| existing.twin(host, &test.text)) {
         return Ok(Placed { name: twin.to_owned(), insertions: Vec::new() });
     }
-    let name = numbered(&test.name, "_").find(|it| !existing.mentions(it)).unwrap_or_default();
+    let is_free = |name: &String| !existing.mentions(name) && !draft.in_scope.contains(name);
+    let name = numbered(&test.name, "_").find(is_free).unwrap_or_default();
     test.text = renamed(&test.text, &test.name, &name);
     let (imports, mut end) = (imports(&draft.imports, Some(existing)), String::new());
     match may_share || imports.is_empty() {

@@ -239,4 +239,10 @@ fn the_users_test_file_is_edited_only_on_request() {
         "{said}"
     );
     assert_eq!(fs::read_dir(project.path("test")).unwrap().count(), 1);
+
+    // The generated contract inherits the user's, so their tests need different names.
+    fs::write(project.path("test/A.t.sol"), before).unwrap();
+    run(&project, "test found");
+    let said = run(&project, "test found --in-place");
+    assert!(own().contains("function test_fire_doesNotPanic_2() public {"), "{said}");
 }
