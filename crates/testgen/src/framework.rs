@@ -24,7 +24,7 @@ const FILES: [&str; 6] = [
 ];
 
 /// The cheatcodes that generated tests call.
-pub(super) const CHEATCODES: [&str; 42] = [
+pub(super) const CHEATCODES: [&str; 43] = [
     "accesses(address account) external returns (bytes32[] memory reads, bytes32[] memory writes)",
     "chainId(uint256 id) external",
     "clearMockedCalls() external",
@@ -48,6 +48,7 @@ pub(super) const CHEATCODES: [&str; 42] = [
     "mockCall(address callee, bytes calldata data, bytes calldata result) external",
     "mockCall(address callee, uint256 value, bytes calldata data, bytes calldata result) external",
     "mockCallRevert(address callee, bytes calldata data, bytes calldata result) external",
+    "parseUint(string calldata text) external pure returns (uint256)",
     "prank(address sender) external",
     "prank(address sender, address origin) external",
     "prevrandao(bytes32 word) external",

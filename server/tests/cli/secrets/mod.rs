@@ -164,3 +164,32 @@ fn a_staged_check_reads_dotenv_and_leaves_no_copy_when_killed() {
     assert!(!left.iter().any(|file| file.ends_with(".env") || file.ends_with(".env.local")), "{left:?}");
     planted.assert_clean_files(&planted.temporary());
 }
+
+#[test]
+fn a_generated_test_parses_a_key_from_its_file_without_forge_std() {
+    let key = "0x48168fa99cb7e014e77dbf4af79fc5b2a50caac8e820883ea7326f88bc713ac9";
+    let source = "contract Lock { uint code; constructor(uint code_) { code = code_; }
+        function open(uint guess) external view { assert(guess != code || guess < 2 ** 200); } }";
+    let test = "import '../src/Lock.sol';
+        interface Files { function readFile(string calldata) external returns (string memory);
+            function parseUint(string calldata) external returns (uint); }
+        contract LockTest { Lock lock;
+            function setUp() public { Files files = Files(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+                lock = new Lock(files.parseUint(files.readFile('.key'))); }
+            function testFuzz_open(uint guess) public view { lock.open(guess); } }";
+    let repository = crate::base::Repository::of(&[("src/Lock.sol", source), ("test/Lock.t.sol", test)]);
+    let project = &repository.0;
+    project.write("foundry.toml", "[profile.default]\nfs_permissions = [{ access = 'read', path = '.key' }]");
+    project.write(".key", key);
+    let run = |arguments: &str| {
+        crate::support::executable().args(arguments.split(' ')).current_dir(project.root()).output().unwrap()
+    };
+    let fuzzed = run(&format!("{FUZZ} --trust --contract=LockTest --format=json"));
+    let report: Value = serde_json::from_slice(&fuzzed.stdout).unwrap();
+    let id = finding(&report, "testFuzz_open(uint256)")["id"].as_str().unwrap();
+
+    let written = run(&format!("test {id} --trust --out test/Found.t.sol"));
+    assert!(written.status.success(), "{written:?}");
+    let text = fs::read_to_string(project.path("test/Found.t.sol")).unwrap();
+    assert!(text.contains(".parseUint(") && !text.contains(&key[2..]), "{text}");
+}
