@@ -154,7 +154,12 @@ fn why_incomplete(arguments: &Arguments, projects: &[Prepared], report: &Report)
         return None;
     }
     let file = projects.iter().find_map(Prepared::broken_file)?;
-    Some(format!("{file} does not compile; fix it, or leave it out with `exclude`"))
+    Some(does_not_compile(file))
+}
+
+/// Why a file's checks did not run, with the remedy.
+pub(crate) fn does_not_compile(file: &str) -> String {
+    format!("{file} does not compile; fix it, or leave it out with `exclude`")
 }
 
 /// Checks that each `--contract` matches a contract. If any file fails to compile, that error is reported instead.

@@ -33,7 +33,8 @@ impl Finding {
         if called == harness.contract || harness.kind() != HarnessKind::Contract {
             return harness.contract;
         }
-        let (own, place) = (harness.compiled(), self.violation.place);
+        let own = harness.compiled();
+        let place = self.violation.place;
         let is_in_own_text = place.source == own.source && own.span.contains(place.span);
         if is_in_own_text
             || place.is_in_code(&own.runtime) && !place.is_in_code(&harness.build.contract(called).runtime)

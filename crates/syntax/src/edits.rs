@@ -72,6 +72,12 @@ fn start_of_line(text: &str, offset: usize) -> usize {
     text[..offset].rfind(LINE_BREAKS).map_or(0, |at| at + 1)
 }
 
+/// What starts a new line below the one at an offset, at the same indentation.
+pub fn line_break(text: &str, offset: usize) -> String {
+    let line_start = text[..offset].rfind(LINE_BREAKS).map_or(0, |at| at + 1);
+    format!("{}{}", line_ending(text, offset), indentation(&text[line_start..]))
+}
+
 fn indentation(line: &str) -> &str {
     &line[..line.len() - line.trim_start_matches([' ', '\t']).len()]
 }

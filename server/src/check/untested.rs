@@ -1,6 +1,7 @@
 //! Finds the edited functions whose tests could not run. A check that passed them would vouch for code that it has not tested.
 
 use super::{edits::Edits, subject::Subject};
+use crate::fuzz::does_not_compile;
 use bellwether_fuzzer::verdict::{Test, Tests};
 use bellwether_report::check::CheckOutput;
 use bellwether_source::{
@@ -29,7 +30,7 @@ pub(super) fn report(subject: &Subject, build: &Build, tests: &Tests, result: &m
         let why = why_not_run(build, definition, &callers, &not_run).or_else(|| {
             let calls_it = |text: &str| tokens(text).iter().any(|token| callers.has_name(token.text));
             let (file, _) = not_compiled.iter().find(|(_, text)| calls_it(text))?;
-            Some(format!("{file} does not compile; fix it, or leave it out with `exclude`"))
+            Some(does_not_compile(file))
         });
         if let Some(why) = why {
             let source = build.source(id);

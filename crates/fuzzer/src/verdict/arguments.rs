@@ -9,13 +9,14 @@ use bellwether_syntax::{
     Syntax,
     tokens::{find_word, tokens},
 };
-use bellwether_world::input::Type;
+use bellwether_world::{harness::Harness, input::Type};
 
 impl ContractSurvey {
     /// Why a check in or on a function is only partly checked, if its `condition` reads an argument that was always trivial.
     pub(super) fn trivial_argument(&self, (source, span): SourceRange, condition: &str) -> Option<Skip> {
         let function = self.harness.build.source(source).semantics.function_at(span)?;
-        let (definition, selector) = ((source, function.span), function.selector?);
+        let definition = (source, function.span);
+        let selector = function.selector?;
         let used = self.used_arguments(definition, selector)?;
         let describe = |name: &str, value: &str| {
             let never_ran = self.loop_over(definition, name).map(|place| format!(", so the loop at {place} never ran"));
@@ -46,7 +47,7 @@ impl ContractSurvey {
 
     /// The arguments of a function's successful calls, in each contract that has it. `None` if it was only called internally.
     fn used_arguments(&self, (source, span): SourceRange, selector: [u8; 4]) -> Option<UsedArguments> {
-        let (build, programs) = (&self.harness.build, &self.harness.programs);
+        let Harness { build, programs, .. } = &*self.harness;
         let owner = build.source(source).semantics.contract_name_at(span);
         let mut all: Option<UsedArguments> = None;
         for ((program, _), used) in self.tallies.arguments.iter().filter(|((_, called), _)| *called == selector) {

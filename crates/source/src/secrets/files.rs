@@ -40,7 +40,8 @@ pub struct ReadableFiles {
 impl ReadableFiles {
     /// The secrets in the text of a file.
     pub(super) fn secrets_of(&self, file: &Path, text: &str) -> Vec<Secret> {
-        let (root, file) = (resolved(&self.root), resolved(file));
+        let root = resolved(&self.root);
+        let file = resolved(file);
         let name = file.file_name().unwrap_or_default().to_string_lossy();
         let is_private = text.len() <= MAX_PRIVATE_BYTES
             && !self.public.iter().any(|folder| file.starts_with(resolved(folder)))

@@ -8,6 +8,7 @@ use super::{
     unknown_name,
 };
 use bellwether_syntax::Span;
+use bellwether_syntax::edits::line_break;
 
 const INHERITDOC: &str = "@inheritdoc";
 
@@ -114,8 +115,11 @@ impl AnnotationFix {
                     }
                     let words = Vec::from_iter(lines(&block.plain[miss.head.end..miss.end]).map(|(_, it)| it.trim()));
                     let end = if miss.lacks_semicolon { ";" } else { "" };
-                    let moved =
-                        format!("{slashes} {keyword} {}{end}{}", words.join(" "), line_break(block.source, *comment));
+                    let moved = format!(
+                        "{slashes} {keyword} {}{end}{}",
+                        words.join(" "),
+                        line_break(block.source, comment.start as usize)
+                    );
                     let is_alone = text.len() < 2 * span.len() as usize + 16
                         && without_markers(text).trim().len() == span.len() as usize;
                     let next = block.source.len() - block.source[comment.end as usize..].trim_start().len();
@@ -129,13 +133,6 @@ impl AnnotationFix {
         edits.sort();
         Some(Self { span, title, edits })
     }
-}
-
-/// The source's line ending, with the indentation of a comment's line.
-fn line_break(source: &str, comment: Span) -> String {
-    let line = source[..comment.start as usize].rsplit('\n').next().unwrap_or_default();
-    let ending = if source.contains("\r\n") { "\r\n" } else { "\n" };
-    format!("{ending}{}", &line[..line.len() - line.trim_start().len()])
 }
 
 #[cfg(test)]

@@ -18,7 +18,8 @@ use bellwether_source::{
 /// A contract's name never lowers a check that the author wrote. It is lowered only in, or through, a file that the project's
 /// layout makes a test, a script or a dependency.
 pub(super) fn assumption(confirmed: &Confirmed, products: &Products) -> Option<Assumption> {
-    let (build, place) = (&confirmed.harness.build, confirmed.violation.place);
+    let build = &confirmed.harness.build;
+    let place = confirmed.violation.place;
     let support = Support { build, products, trusts_names: !oracle::breaks_authors_check(&confirmed.violation) };
     if let Some(mark) = support.of_contract(confirmed.harness.contract)
         && test_heir::needs_mock(confirmed, products)
@@ -95,7 +96,8 @@ fn paid_by_support(confirmed: &Confirmed, products: &Products) -> Option<String>
 /// - no production contract of this world contains the failing code;
 /// - that code is a dependency's, or is called from a function that the support contract declares itself.
 fn shown_by(confirmed: &Confirmed, support: &Support<'_>) -> Option<String> {
-    let (build, place) = (&confirmed.harness.build, confirmed.violation.place);
+    let build = &confirmed.harness.build;
+    let place = confirmed.violation.place;
     let is_of_dependency = build.source(place.source).foreign;
     let mut shown_by = None;
     for transaction in &confirmed.sequence.transactions {
