@@ -9,7 +9,7 @@ use std::{collections::VecDeque, sync::Arc};
 
 /// The gas after which a job takes turns with the others. Heuristic.
 const EXPENSIVE: u64 = 200_000_000;
-/// The work that a new error or warning gets ahead of the search. Heuristic.
+/// The work that the first new error or warning gets ahead of the search. The second gets half of it, and so on. Heuristic.
 const HEAD_START: u64 = SECOND / 4;
 
 /// Findings to be shrunk: the urgent ones first, and otherwise the oldest.
@@ -20,6 +20,8 @@ pub struct ShrinkQueue(Mutex<Jobs>);
 struct Jobs {
     waiting: VecDeque<Job>,
     rechecks: VecDeque<Arc<Earlier>>,
+    /// The findings that have had a head start.
+    head_starts: u64,
     /// Whether a task has claimed the queue.
     taken: bool,
 }
@@ -68,9 +70,13 @@ impl ShrinkQueue {
     /// Adds a finding. It `is_new` unless an earlier build or run had it.
     pub(crate) fn push(&self, first: Arc<Finding>, is_new: bool) {
         let shrinker = Shrinker::of(first.sequence.clone());
-        let head_start = if is_new && first.is_serious() { HEAD_START } else { 0 };
-        let job = Job { first, shrinker, condition: Condition::Shown, gas: 0, reported_at: 0, head_start };
         let mut jobs = self.lock();
+        let mut head_start = 0;
+        if is_new && first.is_serious() {
+            jobs.head_starts += 1;
+            head_start = HEAD_START / jobs.head_starts;
+        }
+        let job = Job { first, shrinker, condition: Condition::Shown, gas: 0, reported_at: 0, head_start };
         let position = if job.is_urgent() { jobs.urgent() } else { jobs.waiting.len() };
         jobs.waiting.insert(position, job);
     }

@@ -52,6 +52,8 @@ pub fn shrunk(finding: &Finding, config: &Config) -> Arc<Finding> {
 pub struct Shrinks {
     session: Arc<Session>,
     oracles: OracleSet,
+    /// The states along the last candidate, so that the next slice need not run the setup again.
+    checkpoints: Checkpoints,
 }
 
 /// The result of a slice.
@@ -82,7 +84,7 @@ impl Shrinks {
     pub fn new(session: Arc<Session>) -> Self {
         let mut oracles = session.oracles();
         oracles.may_search = false;
-        Self { oracles, session }
+        Self { oracles, session, checkpoints: Checkpoints::default() }
     }
 
     pub fn session(&self) -> &Arc<Session> {
@@ -95,6 +97,7 @@ impl Shrinks {
         while !slice.is_over() && !stop() {
             let Some(mut job) = self.session.shrinks.next() else {
                 let Some(old) = self.session.shrinks.next_recheck() else {
+                    self.checkpoints = Checkpoints::default();
                     slice.done = true;
                     break;
                 };
@@ -170,10 +173,9 @@ impl Shrinks {
     fn shrink(&mut self, executor: &mut Executor, job: &mut Job, slice: &mut Slice, stop: &dyn Fn() -> bool) -> bool {
         let Job { first, shrinker, condition, gas, .. } = job;
         let violation = &first.violation;
-        let (session, oracles) = (&self.session, &mut self.oracles);
+        let Self { session, oracles, checkpoints } = self;
         let harness = &session.harness;
         let before = slice.gas;
-        let mut checkpoints = Checkpoints::default();
         let first_amounts = amounts(harness, &first.sequence);
         let mut holds = |candidate: &Sequence| {
             if slice.is_over() || stop() {
@@ -183,9 +185,8 @@ impl Shrinks {
                 return Some(false);
             }
             let shown = (candidate, violation);
-            let shows = finding::shows_while(harness, executor, oracles, &mut checkpoints, shown, |gas| {
-                slice.count(gas, stop)
-            })?;
+            let shows =
+                finding::shows_while(harness, executor, oracles, checkpoints, shown, |gas| slice.count(gas, stop))?;
             if !shows || *condition == Condition::Shown {
                 return Some(shows);
             }
