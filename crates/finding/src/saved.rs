@@ -41,6 +41,8 @@ const FORMAT_WITH_RETURNED_WORDS: u64 = 6;
 const FORMAT_WITH_SECRETS: u64 = 7;
 /// Adds `same_transaction` to a call. Only a finding with such a call has this format.
 const FORMAT_WITH_BATCH: u64 = 8;
+/// Adds signature placeholders that hold the key of a test. Only a finding with one has this format.
+const FORMAT_WITH_TEST_KEY: u64 = 9;
 
 /// A reason why a saved finding cannot be read.
 #[derive(Debug, thiserror::Error)]
@@ -186,7 +188,9 @@ impl Finding {
     }
 
     fn format(&self, has_secrets: bool) -> u64 {
-        if self.sequence.has_batch() {
+        if self.sequence.has_test_key() {
+            FORMAT_WITH_TEST_KEY
+        } else if self.sequence.has_batch() {
             FORMAT_WITH_BATCH
         } else if has_secrets {
             FORMAT_WITH_SECRETS
@@ -210,7 +214,7 @@ fn value(ComparedValue { expression, value }: &ComparedValue) -> Value {
 
 impl Saved {
     /// The newest format that this release reads.
-    pub const NEWEST_FORMAT: u64 = FORMAT_WITH_BATCH;
+    pub const NEWEST_FORMAT: u64 = FORMAT_WITH_TEST_KEY;
 
     /// Reads the JSON form.
     ///

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::experiment::{Asset, Intervention::Replace, Run, Scenario, Transfer};
 use alloy_primitives::{U256, uint};
-use bellwether_evm::evm::signatures::{ECRECOVER, PLACEHOLDER_S, PLACEHOLDER_V, Signer, mirror};
+use bellwether_evm::evm::signatures::{ECRECOVER, PLACEHOLDER_V, is_placeholder_s, mirror, placeholder_signer};
 use bellwether_world::input::{CallTable, EnvStep, Transaction, Value};
 
 /// The x coordinates of secp256k1's generator and of its double.
@@ -40,7 +40,7 @@ pub(crate) fn replays(table: &CallTable, scenario: &Scenario, is_grant: bool) ->
 /// The call with an `s` of zero, for which `ecrecover` fails.
 pub(crate) fn invalid(table: &CallTable, call: &Transaction) -> Transaction {
     let mut invalid = call.clone();
-    invalid.replace_arguments(table, |word| (word == U256::from_be_bytes(PLACEHOLDER_S.0)).then_some(U256::ZERO));
+    invalid.replace_arguments(table, |word| is_placeholder_s(&word.to_be_bytes::<32>()).then_some(U256::ZERO));
     invalid
 }
 
@@ -59,7 +59,7 @@ pub(crate) fn without_signature(call: &Transaction) -> Transaction {
 pub(crate) fn forgeries(table: &CallTable, run: &Run) -> [Transaction; 2] {
     let is_r = |word: [u8; 32]| {
         let mut recoveries = run.calls.iter().filter(|call| call.code == ECRECOVER && !call.output.is_empty());
-        Signer::of_placeholder(&word).is_some() || recoveries.any(|it| it.input.get(64..96) == Some(&word))
+        placeholder_signer(&word).is_some() || recoveries.any(|it| it.input.get(64..96) == Some(&word))
     };
     FORGED_R.map(|r| {
         let mut forged = run.last().transaction.clone();
@@ -81,8 +81,8 @@ fn reencoded(call: &Transaction, edit: &dyn Fn(&mut Vec<u8>)) -> Transaction {
     let mut other = call.clone();
     for value in leaves(&mut other) {
         match value {
-            Value::Bytes(bytes) if Signer::of_placeholder(bytes).is_some() => edit(bytes),
-            Value::FixedBytes(r, _) if Signer::of_placeholder(&r[..]).is_some() => {
+            Value::Bytes(bytes) if placeholder_signer(bytes).is_some() => edit(bytes),
+            Value::FixedBytes(r, _) if placeholder_signer(&r[..]).is_some() => {
                 let mut bytes = r.to_vec();
                 edit(&mut bytes);
                 r.copy_from_slice(&bytes);

@@ -3,13 +3,14 @@
 
 use super::{Harness, RecordedRun};
 use crate::{
-    input::{EnvStep, InstanceId, Transaction, Value},
+    input::{EnvStep, InstanceId, Transaction, Value, resigned::with_placeholders},
     world::foundry::{CheatStep, DEPLOY, may_cheat},
 };
-use alloy_primitives::{Address, U256};
+use alloy_primitives::{Address, B256, Bytes, U256};
 use bellwether_evm::evm::{
     CHEATCODE_ADDRESS, CallKind, CallNode, Constructor, Moment, Snapshot, TEST_ADDRESS,
     selectors::{ROLL, WARP},
+    signatures::{ECRECOVER, made_by_cheatcode, placeholder_of_key},
 };
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -36,6 +37,8 @@ pub struct Recording {
     instances: BTreeMap<Address, InstanceId>,
     /// The kind of each contract that a recorded call created.
     created: BTreeMap<Address, InstanceId>,
+    /// The key of each signature that the test has made, by its `r`.
+    keys: BTreeMap<B256, U256>,
     /// The block of the last recorded call.
     pub last: Moment,
     pub calls: Vec<RecordedCall>,
@@ -65,6 +68,7 @@ impl Recording {
         Self {
             instances: instances.collect(),
             created: BTreeMap::new(),
+            keys: BTreeMap::new(),
             last: suite.world.genesis.moment(),
             calls: Vec::new(),
         }
@@ -79,6 +83,7 @@ impl Recording {
             is_inside[at] = node.parent.is_some_and(|parent| is_inside[parent]);
             if node.target == CHEATCODE_ADDRESS {
                 follow_clock(node, &mut now);
+                self.keys.extend(made_by_cheatcode(&node.input));
             }
             if is_inside[at] {
                 continue;
@@ -90,10 +95,10 @@ impl Recording {
                     continue;
                 }
                 (CallKind::Call | CallKind::Static, Some(id), _) => {
-                    Transaction::decode(&node.input, id, &to.calls).ok()
+                    Transaction::decode(&self.calldata(run, at), id, &to.calls).ok()
                 }
                 (CallKind::Call | CallKind::Static, None, Some(kind)) => {
-                    let call = Transaction::decode(&node.input, *kind, &to.calls).ok();
+                    let call = Transaction::decode(&self.calldata(run, at), *kind, &to.calls).ok();
                     call.map(|call| Transaction { at: Some(node.target), ..call })
                 }
                 (CallKind::Create, None, _) if node.success && node.parent.is_some() => self.deployment(to, run, at),
@@ -104,6 +109,22 @@ impl Recording {
                 self.add_call(to, transaction, (run, at), now);
             }
         }
+    }
+
+    /// The calldata of the call at `at`, with placeholders for the test's signatures that the call recovers.
+    fn calldata(&self, run: &RecordedRun, at: usize) -> Bytes {
+        let node = &run.nodes[at];
+        let inner = run.nodes[at + 1..].iter().take_while(|inner| inner.depth > node.depth);
+        let recoveries = inner.filter(|inner| inner.code == ECRECOVER);
+        let recovered = Vec::from_iter(recoveries.filter_map(|recovery| recovery.input.get(64..96)));
+        if recovered.is_empty() {
+            return node.input.clone();
+        }
+        let placeholder = |r: B256, serial| {
+            let key = self.keys.get(&r).filter(|_| recovered.contains(&&r[..]))?;
+            Some(placeholder_of_key(*key, serial))
+        };
+        with_placeholders(&node.input, placeholder).map_or_else(|| node.input.clone(), Bytes::from)
     }
 
     fn add_cheatcode(&mut self, to: &Harness, node: &CallNode, at: usize) {

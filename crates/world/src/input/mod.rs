@@ -35,6 +35,7 @@ pub mod print;
 mod property;
 mod proxy_rules;
 pub mod raw_string;
+pub(crate) mod resigned;
 mod resize;
 mod restrict;
 pub mod sequence;

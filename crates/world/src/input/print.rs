@@ -2,7 +2,7 @@
 //! `text`. Whole test files are written elsewhere.
 
 use super::raw_string;
-use bellwether_evm::evm::signatures::{PLACEHOLDER_S, Signer, is_mirrored};
+use bellwether_evm::evm::signatures::{is_mirrored, is_placeholder_s, placeholder_signer};
 use std::fmt::Write;
 
 use alloy_primitives::{Address, I256, U256, hex};
@@ -60,13 +60,10 @@ fn signature(value: &Value) -> Option<String> {
         _ => "",
     };
     match value {
-        Value::FixedBytes(PLACEHOLDER_S, _) => Some("<s>".to_owned()),
-        Value::FixedBytes(word, _) => {
-            Some(format!("<r of {}{}>", Signer::of_placeholder(&word[..])?.name, encoding(&word[..])))
-        }
+        Value::FixedBytes(word, _) if is_placeholder_s(&word[..]) => Some("<s>".to_owned()),
+        Value::FixedBytes(word, _) => Some(format!("<r of {}{}>", placeholder_signer(&word[..])?, encoding(&word[..]))),
         Value::Bytes(bytes) if !bytes.is_empty() => {
-            let names: Option<Vec<_>> =
-                bytes.chunks(65).map(|chunk| Some(Signer::of_placeholder(chunk)?.name)).collect();
+            let names: Option<Vec<_>> = bytes.chunks(65).map(placeholder_signer).collect();
             Some(format!("<signed by {}{}>", names?.join(", "), encoding(bytes)))
         }
         _ => None,

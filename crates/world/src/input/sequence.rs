@@ -1,7 +1,11 @@
 //! A [`Sequence`] is a setup followed by transactions: the fuzzer's input, and a finding's counterexample.
 
-use super::{setup::Setup, transaction::Transaction};
+use super::{
+    setup::{Setup, SetupStep},
+    transaction::Transaction,
+};
 use alloy_primitives::U256;
+use bellwether_evm::evm::signatures::has_test_key;
 
 /// A setup and the transactions after it.
 #[derive(Clone, Debug, PartialEq)]
@@ -40,6 +44,13 @@ impl Sequence {
     /// Whether a call has a gas limit.
     pub fn has_gas_limit(&self) -> bool {
         self.transactions.iter().any(|call| call.gas_limit.is_some())
+    }
+
+    /// Whether a call is signed with the key of a test.
+    pub fn has_test_key(&self) -> bool {
+        let calls = self.setup.steps().iter().filter_map(SetupStep::transaction).chain(&self.transactions);
+        let calls = calls.flat_map(|call| std::iter::once(call).chain(call.callback_calls()));
+        calls.flat_map(|call| &call.arguments).any(|argument| has_test_key(&argument.abi_encode()))
     }
 
     /// Whether two calls share a transaction.

@@ -29,6 +29,8 @@ pub(super) const ENTRY_FORMAT: u64 = 2;
 pub(super) const ENTRY_FORMAT_WITH_RETURNED_WORDS: u64 = 3;
 /// Allows references to secrets in a call. Only a sequence with one has this format.
 pub(super) const ENTRY_FORMAT_WITH_SECRETS: u64 = 4;
+/// Adds signature placeholders that hold the key of a test. Only a sequence with one has this format.
+pub(super) const ENTRY_FORMAT_WITH_TEST_KEY: u64 = 5;
 /// The maximum number and total size of a contract's stored sequences. Heuristic: the excess is soon rediscovered.
 pub(in crate::corpus) const MAX_ENTRIES: usize = 1024;
 pub(in crate::corpus) const MAX_ENTRY_BYTES: u64 = 8 << 20;
@@ -63,7 +65,7 @@ impl Kind {
     /// The newest format of this kind that this release reads.
     pub(super) fn newest_format(self) -> u64 {
         match self {
-            Self::Entry => ENTRY_FORMAT_WITH_SECRETS,
+            Self::Entry => ENTRY_FORMAT_WITH_TEST_KEY,
             Self::Finding => Saved::NEWEST_FORMAT,
         }
     }

@@ -1,6 +1,8 @@
 //! Serializes a sequence or a finding as one file, and parses it against the contract's current interface.
 
-use super::folder::{ENTRY_FORMAT, ENTRY_FORMAT_WITH_RETURNED_WORDS, ENTRY_FORMAT_WITH_SECRETS, Kind};
+use super::folder::{
+    ENTRY_FORMAT, ENTRY_FORMAT_WITH_RETURNED_WORDS, ENTRY_FORMAT_WITH_SECRETS, ENTRY_FORMAT_WITH_TEST_KEY, Kind,
+};
 use bellwether_finding::{Finding, NewerFormat, Saved, check_format};
 use bellwether_source::secrets::is_sealed;
 use bellwether_world::{
@@ -52,7 +54,9 @@ pub struct NewerFinding {
 /// The text of a sequence, one call a line.
 pub(in crate::corpus) fn entry(key: &Key, table: &CallTable, sequence: &Sequence) -> String {
     let calls = calls_of(table, sequence);
-    let format = if is_sealed(&calls) {
+    let format = if sequence.has_test_key() {
+        ENTRY_FORMAT_WITH_TEST_KEY
+    } else if is_sealed(&calls) {
         ENTRY_FORMAT_WITH_SECRETS
     } else if sequence.has_returned_words() {
         ENTRY_FORMAT_WITH_RETURNED_WORDS

@@ -317,7 +317,7 @@ fn a_newer_format_is_named_and_never_pruned() {
     let place = in_cache(folder.path(), root);
     fill(&place, [1]);
     let file = corpus(&place).join(names(&corpus(&place)).first().unwrap());
-    let newer = fs::read_to_string(&file).unwrap().replace(r#""format": 2"#, r#""format": 5"#);
+    let newer = fs::read_to_string(&file).unwrap().replace(r#""format": 2"#, r#""format": 6"#);
     fs::write(&file, &newer).unwrap();
     fs::File::options().append(true).open(&file).unwrap().set_modified(SystemTime::UNIX_EPOCH).unwrap();
 
@@ -328,7 +328,7 @@ fn a_newer_format_is_named_and_never_pruned() {
     store.settle(&key());
     store.flush();
     let warning = warnings.try_recv().unwrap();
-    assert!(warning.contains("has format 5, but this release reads formats up to 4"), "{warning}");
+    assert!(warning.contains("has format 6, but this release reads formats up to 5"), "{warning}");
     assert_eq!(fs::read_to_string(file).unwrap(), newer);
 }
 

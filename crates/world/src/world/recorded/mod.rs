@@ -12,7 +12,6 @@ mod plan;
 mod replay;
 mod replays;
 mod scenario;
-mod signatures;
 mod table;
 mod translate;
 

@@ -6,16 +6,16 @@ use super::{
     code::{self, Chain, Code},
     effect::{Effect, Effects, Frame, Sent},
     history::{Account, CodeUse, Flip, History, Problem, ProblemKind, ReplayedStep, StepId, StepKind, StepResult},
-    signatures::with_placeholders,
 };
 use crate::{
-    input::{Value, encode::encode},
+    input::{Value, encode::encode, resigned::with_placeholders},
     recording::{self, Action, Recording},
     world::{environment::WorldError, foundry::run_setup::failing_place},
 };
 use alloy_primitives::{Address, Bytes, U256, keccak256, map::AddressMap};
 use bellwether_evm::{
     code::{PANIC_SELECTOR, Programs, Stage},
+    evm::signatures::{PLACEHOLDER_S, development_signer, placeholder_r},
     evm::{
         CHEATCODE_ADDRESS, Call, CallTarget, Executor, Instruments, Moment, Outcome, Snapshot, Status, TEST_ADDRESS,
         spread,
@@ -391,7 +391,12 @@ impl Replay<'_> {
 
     /// Runs a step with placeholders for its signatures, unless it works only with the recorded ones.
     fn run_signed(&mut self, head: &Head, step: &mut ReplayedStep) -> Outcome {
-        if let Some(signed) = with_placeholders(&step.data, &self.history.recording.signers).map(Bytes::from) {
+        let signers = &self.history.recording.signers;
+        let placeholder =
+            |r, serial| Some([placeholder_r(development_signer(*signers.get(&r)?)?, serial), PLACEHOLDER_S]);
+        if !signers.is_empty()
+            && let Some(signed) = with_placeholders(&step.data, placeholder).map(Bytes::from)
+        {
             let outcome = self.run(head, step, &signed);
             if outcome.status == Status::Success && !self.executor.signatures().is_empty() {
                 step.data = signed;
