@@ -3,9 +3,9 @@
 
 use super::feedback::{Facts, Feedback};
 use alloy_primitives::{Address, U256};
-use bellwether_evm::{code::Stage, evm::Operator};
+use bellwether_evm::evm::Operator;
 use bellwether_world::{
-    harness::{Harness, HarnessKind},
+    harness::Harness,
     input::{Generator, Origin},
 };
 
@@ -18,18 +18,19 @@ impl Feedback for Generator {
         if !facts.novelty.covers_more {
             return;
         }
-        let (call, branches) = (facts.transaction, &facts.observation().branches);
-        let sender: U256 = call.sender.into_word().into();
+        let harness = &facts.session.harness;
+        let branches = &facts.observation().branches;
+        let sender: U256 = facts.transaction.sender.into_word().into();
         let equalities = branches.iter().filter(|branch| matches!(branch.operator, Operator::Equal | Operator::Differ));
         let others =
             equalities.filter(|it| it.left == sender || it.right == sender).map(|it| it.left ^ it.right ^ sender);
         for account in others.filter(|word| word.bit_len() <= 160).map(|word| Address::from_word(word.into())) {
-            let (senders, harness) = (&mut self.senders, &facts.session.harness);
+            let senders = &mut self.senders;
             // A test may have put code at the address, or forked a chain that has some.
-            if senders.contains(&account) || !is_literal(harness, account) || facts.state.snapshot.has_code(account) {
+            if senders.contains(&account) || !harness.is_literal(account) || facts.state.snapshot.has_code(account) {
                 continue;
             }
-            if senders.iter().filter(|sender| is_literal(harness, **sender)).count() < MAX_LITERALS {
+            if senders.iter().filter(|sender| harness.is_literal(**sender)).count() < MAX_LITERALS {
                 senders.push(account);
             }
         }
@@ -39,16 +40,6 @@ impl Feedback for Generator {
 /// Whether an address belongs to a party whose code the world lacks, and which may therefore make any call: a literal,
 /// or a stub, such as a bridge's gateway.
 pub(super) fn is_outsider(harness: &Harness, account: Address) -> bool {
-    is_literal(harness, account)
+    harness.is_literal(account)
         || harness.calls.deployed().any(|(_, it)| it.address == account && it.origin == Origin::StandIn)
-}
-
-/// Whether the contract's code holds this address, and its world has no contract there.
-fn is_literal(harness: &Harness, account: Address) -> bool {
-    let word: U256 = account.into_word().into();
-    let holds = |stage| harness.programs.get(harness.programs.id(harness.contract, stage)).constants().contains(&word);
-    harness.kind() == HarnessKind::Contract
-        && word.bit_len() > 128
-        && harness.calls.at(account).is_none()
-        && (holds(Stage::Runtime) || holds(Stage::Creation))
 }

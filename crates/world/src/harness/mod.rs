@@ -5,6 +5,7 @@
 mod checkpoints;
 mod created;
 mod libraries;
+mod literals;
 mod members;
 mod payload_formats;
 mod provenance;
@@ -214,7 +215,7 @@ impl Harness {
         calls.payloads = payload_formats::find(&build, &calls, |id| blueprints.get(usize::from(id.0))?.contract());
         let calls = Arc::new(calls);
         let reads_origin = reads(&programs, &code, opcode::ORIGIN);
-        Ok(Self {
+        let mut harness = Self {
             build,
             programs,
             contract,
@@ -231,7 +232,9 @@ impl Harness {
             proxied: None,
             recorded_setup: OnceLock::new(),
             crytic,
-        })
+        };
+        harness.fund_literals();
+        Ok(harness)
     }
 
     /// For a contract fuzzed in a test's world, the test contract whose `setUp()` builds it.
