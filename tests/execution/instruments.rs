@@ -5,7 +5,10 @@ use crate::support::{campaign, fixture, sandbox::Sandbox};
 use alloy_primitives::{Address, U256, keccak256};
 use bellwether_evm::{
     code::Programs,
-    evm::{CHEATCODE_ADDRESS, Call, CallNode, CallTarget, Executor, Instruments, Outcome, Snapshot, Status},
+    evm::{
+        CHEATCODE_ADDRESS, Call, CallNode, CallTarget, Edge, Executor, FastDetail, Instruments, Outcome, Snapshot,
+        Status,
+    },
 };
 use bellwether_source::{compile::Build, project::Project};
 use bellwether_world::{
@@ -115,6 +118,33 @@ proptest! {
             let ended = ends(&mut executors, &state, &call);
             prop_assert!(ended.iter().all(|end| *end == ended[0]), "{transaction:?}: {ended:?}");
             state = ended[0].1.clone();
+        }
+    }
+
+    #[test]
+    fn a_fast_run_ends_each_call_as_full_runs_do(contract in 0..CONTRACTS.len(), seed: u64, keeps: [bool; 24]) {
+        let harness = &HARNESSES[contract];
+        let mut rng = ChaCha8Rng::seed_from_u64(seed);
+        let generator = Generator::new(harness.calls.clone(), World::senders(), World::senders());
+        let [mut full, mut fast] = [(); 2].map(|()| harness.executor());
+        let mut state = harness.set_up(&mut full, &harness.setup, |_| {}).1.unwrap();
+        let mut features = None;
+        let mut run = fast.run_fast(&state, &mut features).unwrap();
+        let mut known_edges = Vec::new();
+
+        for keeps in keeps {
+            let transaction = generator.any_transaction(&mut rng).unwrap();
+            let call = harness.call(Action::Call(&transaction), state.moment());
+            let outcome = run.call(&call, None, FastDetail::Edges(7));
+            prop_assert_eq!(&outcome, &full.execute(&state, &call), "{:?}", transaction);
+            prop_assert!(run.snapshot().has_same_contents(&state));
+            known_edges.extend_from_slice(run.new_edges());
+            prop_assert!(full.observation().branches.iter().all(|branch| known_edges.contains(&Edge::of(branch))));
+            prop_assert!(run.effect().is_some() || state.changes(full.after()).is_empty());
+            if keeps && outcome.status == Status::Success {
+                run.keep();
+                state = full.commit();
+            }
         }
     }
 }

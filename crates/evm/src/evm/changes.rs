@@ -3,7 +3,7 @@
 
 use super::snapshot::Snapshot;
 use alloy_primitives::{Address, U256, map::HashSet};
-use revm::state::EvmState;
+use revm::{JournalEntry, state::EvmState};
 
 /// The most slots and accounts in a read set. A larger set counts as affected by every change. Heuristic.
 const MAX_READS: usize = 4096;
@@ -36,6 +36,38 @@ impl Changes {
         changes
     }
 
+    /// The same from the entries of one call, for a journal that holds the accounts of earlier calls too.
+    pub(super) fn of_entries(entries: &[JournalEntry], journal: &EvmState, block: bool, cheats: bool) -> Self {
+        let mut changes = Self { block, cheats, ..Self::default() };
+        for entry in entries {
+            match *entry {
+                JournalEntry::StorageChanged { address, key, .. } => {
+                    let slot = journal.get(&address).and_then(|account| account.storage.get(&key));
+                    changes.slots.extend(slot.filter(|slot| slot.is_changed()).map(|_| (address, key)));
+                }
+                JournalEntry::BalanceChange { address, old_balance } => {
+                    let changed = journal.get(&address).filter(|account| account.info.balance != old_balance);
+                    changes.balances.extend(changed.map(|_| address));
+                }
+                JournalEntry::BalanceTransfer { from, to, .. } => changes.balances.extend([from, to]),
+                JournalEntry::AccountCreated { address, .. } | JournalEntry::CodeChange { address, .. } => {
+                    changes.code.push(address);
+                }
+                JournalEntry::AccountDestroyed { address, target, .. } => {
+                    changes.code.push(address);
+                    changes.balances.push(target);
+                }
+                _ => {}
+            }
+        }
+        changes
+    }
+
+    /// Whether an account or the state of a cheatcode has changed.
+    pub(super) fn goes_beyond_block(&self) -> bool {
+        self.cheats || !self.slots.is_empty() || !self.balances.is_empty() || !self.code.is_empty()
+    }
+
     /// Adds the changes of another call.
     pub fn extend(&mut self, other: Self) {
         self.slots.extend(other.slots);
@@ -65,6 +97,20 @@ impl ReadSet {
         for (&address, account) in journal {
             self.accounts.insert(address);
             self.slots.extend(account.storage.keys().map(|slot| (address, *slot)));
+        }
+    }
+
+    /// The same from the entries of one call.
+    pub(super) fn add_entries(&mut self, entries: &[JournalEntry]) {
+        if self.is_full() {
+            return;
+        }
+        for entry in entries {
+            match *entry {
+                JournalEntry::AccountWarmed { address } => self.accounts.extend([address]),
+                JournalEntry::StorageWarmed { address, key } => self.slots.extend([(address, key)]),
+                _ => {}
+            }
         }
     }
 

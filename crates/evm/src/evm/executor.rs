@@ -1,6 +1,7 @@
 //! An [`Executor`] runs calls on snapshots, one at a time. The observation of a call is available until the next one.
 
 mod effects;
+pub(super) mod fast_run;
 mod settings;
 
 use super::{
@@ -109,6 +110,8 @@ pub struct Executor {
     transient: Option<Arc<TransientStorage>>,
     /// Whether calls run lightly, unless they are traced.
     is_light: bool,
+    /// Whether the journal holds the changes of earlier calls, as in a fast run.
+    carries_journal: bool,
     /// The gas limit of calls.
     call_gas: u64,
     /// The gas limit of a creation, excluding its code cost, while constructor arguments are being fuzzed.
@@ -147,6 +150,7 @@ impl Executor {
             cheats: None,
             checker,
             credit: 0,
+            features: None,
             replaced: None,
             switch: Default::default(),
         });
@@ -180,6 +184,7 @@ impl Executor {
             signatures: Signatures::default(),
             instruments,
             creates_at: Address::ZERO,
+            undo: Vec::new(),
         };
         Self {
             evm,
@@ -191,6 +196,7 @@ impl Executor {
             succeeded: false,
             transient: None,
             is_light: false,
+            carries_journal: false,
             call_gas: CALL_GAS,
             constructor_gas: None,
             spec,
@@ -359,7 +365,16 @@ impl Executor {
         let scripted = call.scripted.as_deref();
         ctx.journaled_state.database = scripted.map_or_else(|| state.clone(), |scripted| state.with_scripted(scripted));
         // Drop the previous call's uncommitted changes.
-        let _ = ctx.journaled_state.finalize();
+        if self.carries_journal {
+            ctx.journaled_state.journal.append(&mut self.evm.undo);
+            ctx.journaled_state.discard_tx();
+            if let Some(scripted) = scripted {
+                ctx.journaled_state.state.remove(&scripted.account);
+            }
+        } else {
+            self.evm.undo.clear();
+            ctx.journaled_state.finalize();
+        }
         ctx.chain.recorder.scripted = scripted.map(|scripted| scripted.account);
         ctx.chain.replaced = None;
         ctx.chain.recorder.is_light = self.is_light && !ctx.chain.recorder.detailed && self.evm.shadow.is_none();

@@ -1,7 +1,10 @@
 //! [`Hooks`] occupies the `chain` field of revm's context. It holds the recorder and, if a harness needs it, the
 //! cheatcode state.
 
-use super::{cheatcode_state::Cheats, checker::Checker, recorder::Recorder, snapshot::Snapshot, switch::Switch};
+use super::{
+    cheatcode_state::Cheats, checker::Checker, features::Features, recorder::Recorder, snapshot::Snapshot,
+    switch::Switch,
+};
 use revm::{
     Context, Journal,
     context::{BlockEnv, CfgEnv, TxEnv},
@@ -17,6 +20,8 @@ pub(super) struct Hooks {
     pub(super) cheats: Option<Box<Cheats>>,
     /// `None` unless the build has annotations.
     pub(super) checker: Option<Box<Checker>>,
+    /// `None` outside a fast run.
+    pub(super) features: Option<Box<Features>>,
     /// The basic blocks that may run before the budget is charged again. Stays 0 once the budget is exhausted, so that
     /// every frame halts.
     pub(super) credit: u16,

@@ -4,7 +4,7 @@
 mod calls;
 mod context;
 
-use super::{cheatcodes, hash_cache, hooks::Machine, observation::FailureKind, placed_write::PlacedWrite};
+use super::{cheatcodes, edge::Edge, hash_cache, hooks::Machine, observation::FailureKind, placed_write::PlacedWrite};
 use alloy_primitives::{Address, B256, U256, b256};
 use calls::{call_out, code_size, delegate_call, destroy, record_token_move, static_call};
 use context::{At, memory, pc, peek, selector};
@@ -38,16 +38,7 @@ const MAX_PREIMAGE: usize = 2_048;
 
 /// Replaces the opcodes that have an instrument.
 pub(super) fn install(table: &mut InstructionTable<EthInterpreter, Machine>) {
-    table[opcode::LT as usize] = Instruction::new(lt);
-    table[opcode::GT as usize] = Instruction::new(gt);
-    table[opcode::SLT as usize] = Instruction::new(slt);
-    table[opcode::SGT as usize] = Instruction::new(sgt);
-    table[opcode::EQ as usize] = Instruction::new(eq);
-    table[opcode::ISZERO as usize] = Instruction::new(iszero);
-    table[opcode::SUB as usize] = Instruction::new(sub);
-    table[opcode::XOR as usize] = Instruction::new(xor);
-    table[opcode::JUMPI as usize] = Instruction::new(jumpi);
-    table[opcode::JUMPDEST as usize] = Instruction::new(jumpdest);
+    instrument_control_flow(table, false);
     table[opcode::SLOAD as usize] = Instruction::new(sload);
     table[opcode::SSTORE as usize] = Instruction::new(sstore);
     table[opcode::KECCAK256 as usize] = Instruction::new(hash);
@@ -67,6 +58,22 @@ pub(super) fn install(table: &mut InstructionTable<EthInterpreter, Machine>) {
     table[opcode::LOG2 as usize] = Instruction::new(log::<2>);
     table[opcode::LOG3 as usize] = Instruction::new(log::<3>);
     table[opcode::LOG4 as usize] = Instruction::new(log::<4>);
+}
+
+/// Installs the handlers of comparisons and jumps. If `is_fast`, they record only the features of a fast run.
+pub(super) fn instrument_control_flow(table: &mut InstructionTable<EthInterpreter, Machine>, is_fast: bool) {
+    let mut set = |opcode: u8, full, fast| table[opcode as usize] = if is_fast { fast } else { full };
+    let new = Instruction::new;
+    set(opcode::LT, new(lt), new(bitwise::lt));
+    set(opcode::GT, new(gt), new(bitwise::gt));
+    set(opcode::SLT, new(slt), new(bitwise::slt));
+    set(opcode::SGT, new(sgt), new(bitwise::sgt));
+    set(opcode::EQ, new(eq), new(bitwise::eq));
+    set(opcode::ISZERO, new(iszero), new(bitwise::iszero));
+    set(opcode::SUB, new(sub), new(arithmetic::sub));
+    set(opcode::XOR, new(xor), new(bitwise::bitxor));
+    set(opcode::JUMPI, new(jumpi), new(fast_jumpi));
+    set(opcode::JUMPDEST, new(jumpdest::<true>), new(jumpdest::<false>));
 }
 
 /// Enables or disables overflow detection. Most contracts have no unchecked arithmetic, and keep the faster original
@@ -274,24 +281,39 @@ fn jumpi(at: At<'_>) -> InstructionExecResult {
     control::jumpi(at)
 }
 
-fn jumpdest(at: At<'_>) -> InstructionExecResult {
+fn fast_jumpi(at: At<'_>) -> InstructionExecResult {
+    let pc = pc(&at) as u32;
+    let hooks = &mut at.host.chain;
+    if let [.., condition, _] = &at.interpreter.stack.data()[..]
+        && let Some(program) = hooks.recorder.program()
+        && let Some(features) = &mut hooks.features
+    {
+        hooks.recorder.observation.length += 1;
+        features.add_edge(Edge { program, pc, taken: !condition.is_zero() });
+    }
+    control::jumpi(at)
+}
+
+fn jumpdest<const IS_RECORDED: bool>(at: At<'_>) -> InstructionExecResult {
     if at.host.chain.credit == 0 {
-        return jumpdest_without_credit(at);
+        return jumpdest_without_credit::<IS_RECORDED>(at);
     }
     at.host.chain.credit -= 1;
-    let pc = pc(&at);
-    at.host.chain.recorder.arrive(pc);
+    if IS_RECORDED {
+        let pc = pc(&at);
+        at.host.chain.recorder.arrive(pc);
+    }
     Ok(())
 }
 
 #[cold]
 #[inline(never)]
-fn jumpdest_without_credit(at: At<'_>) -> InstructionExecResult {
+fn jumpdest_without_credit<const IS_RECORDED: bool>(at: At<'_>) -> InstructionExecResult {
     if bellwether_fork::budget::spend(u64::from(CREDIT)) || bellwether_fork::fork::reads::is_void() {
         return Err(InstructionResult::OutOfGas);
     }
     at.host.chain.credit = CREDIT;
-    jumpdest(at)
+    jumpdest::<IS_RECORDED>(at)
 }
 
 fn sload(at: At<'_>) -> InstructionExecResult {

@@ -1,6 +1,5 @@
 //! [`Observed`] is revm with hooks where frames begin and end, for the recorder and the cheatcodes.
 
-use super::recorder::UsedArguments;
 use super::{
     annotations::{self, Running},
     call_tree::{CallKind, CallNode},
@@ -9,7 +8,7 @@ use super::{
     frame::selector_of,
     hooks::Machine,
     observation::{FailureKind, TraceStep},
-    recorder::FrameEnd,
+    recorder::{FrameEnd, UsedArguments},
     shadow::Shadow,
     signatures::{ECRECOVER, Signatures},
     tracer::{MachineState, Tracer},
@@ -17,6 +16,7 @@ use super::{
 use alloy_primitives::{Address, Bytes, U256};
 use bellwether_fork::fork::{missing_precompile, reads};
 use revm::{
+    JournalEntry,
     context::{Evm, FrameStack, JournalTr},
     context_interface::{
         context::ContextError,
@@ -63,6 +63,8 @@ pub(super) struct Observed {
     pub(super) instruments: bool,
     /// The address of the contract that a creation transaction deploys.
     pub(super) creates_at: Address,
+    /// The journal's entries for the last transaction.
+    pub(super) undo: Vec<JournalEntry>,
 }
 
 impl Observed {
@@ -172,8 +174,8 @@ impl Observed {
             own_deployment_value = Some(create.value());
             self.inner.ctx.journaled_state.load_account_mut(self.creates_at)?.set_nonce(0);
             let code = create.init_code().clone();
-            let (scheme, gas, reservoir) = (create.scheme(), create.gas_limit(), create.reservoir());
-            **create = CreateInputs::new(Address::ZERO, scheme, U256::ZERO, code, gas, reservoir);
+            let gas = create.gas_limit();
+            **create = CreateInputs::new(Address::ZERO, create.scheme(), U256::ZERO, code, gas, create.reservoir());
         }
         if let ItemOrResult::Result(result) = self.inner.frame_init(init)? {
             return Ok(Some(result));
@@ -317,7 +319,9 @@ impl EvmTr for Observed {
             self.inner.ctx.chain.draw(create.init_code().len() as u64 / CODE_BYTES_PER_BLOCK);
         }
         let cheats = self.inner.ctx.chain.cheats.is_some();
-        cheatcodes::log_console(&mut self.inner.ctx, &init.frame_input);
+        if self.inner.ctx.chain.features.is_none() {
+            cheatcodes::log_console(&mut self.inner.ctx, &init.frame_input);
+        }
         let answer = if cheats { self.open(&mut init) } else { None };
         let answer = answer.or_else(|| self.recover(&init.frame_input));
         if answer.is_none() {
@@ -412,10 +416,11 @@ impl EvmTr for Observed {
                     _ => FrameEnd::Halt,
                 };
                 let interpreter = &frame.interpreter;
-                let call = selector_of(interpreter).map(|selector| {
+                let call = || {
+                    let selector = selector_of(interpreter)?;
                     let calldata = interpreter.input.input.as_bytes_memory(&interpreter.memory);
-                    (selector, UsedArguments::of(&calldata[4..], interpreter.input.call_value))
-                });
+                    Some((selector, UsedArguments::of(&calldata[4..], interpreter.input.call_value)))
+                };
                 self.inner.ctx.chain.recorder.leave(end, &ended.output, call);
             }
             if self.inner.ctx.chain.cheats.is_some() {

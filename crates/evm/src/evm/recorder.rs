@@ -200,6 +200,10 @@ impl Recorder {
         self.instruments.clone_from(instruments);
     }
 
+    pub(super) fn instruments(&self) -> &Instruments {
+        &self.instruments
+    }
+
     /// Resets the per-transaction state.
     pub(super) fn begin(&mut self) {
         self.observation.clear();
@@ -343,16 +347,20 @@ impl Recorder {
         }
     }
 
-    /// Records the end of the running frame, with its return or revert data.
-    pub(super) fn leave(&mut self, end: FrameEnd, output: &Bytes, call: Option<([u8; 4], UsedArguments)>) {
+    /// Records the end of the running frame, with its return or revert data. `call` reads its selector and arguments.
+    pub(super) fn leave(
+        &mut self,
+        end: FrameEnd,
+        output: &Bytes,
+        call: impl FnOnce() -> Option<([u8; 4], UsedArguments)>,
+    ) {
         let success = end == FrameEnd::Success;
         let Some(frame) = self.frames.pop() else { return };
         self.trace(TraceStep::Leave(success));
         let is_kept =
             success && self.forks == 0 && frame.program != NONE && self.kept.returned.len() < MAX_SLOT_ACCESSES;
-        if is_kept && let Some((selector, arguments)) = call {
-            self.kept.returned.push((ProgramId(frame.program), selector));
-            self.kept.arguments.push(arguments);
+        if is_kept && let Some((selector, arguments)) = call() {
+            self.kept.returned.push(((ProgramId(frame.program), selector), arguments));
         }
         if !success {
             self.roll_back(frame.kept);
@@ -488,7 +496,7 @@ mod tests {
             enter(&mut recorder, B256::ZERO, TWO);
             recorder.arrive(0);
             recorder.fail(FailureKind::Invalid, 1, None);
-            recorder.leave(FrameEnd::Revert, &Bytes::new(), None);
+            recorder.leave(FrameEnd::Revert, &Bytes::new(), || None);
         }
         recorder.arrive(2);
         recorder.fail(FailureKind::Panic(1), 3, None);
@@ -503,7 +511,7 @@ mod tests {
         enter(&mut recorder, B256::ZERO, TWO);
         recorder.arrive(0);
         recorder.fail(FailureKind::Event, 1, None);
-        recorder.leave(FrameEnd::Revert, &Bytes::new(), None);
+        recorder.leave(FrameEnd::Revert, &Bytes::new(), || None);
         assert_eq!(recorder.observation.failures, []);
         recorder.arrive(0);
         recorder.fail(FailureKind::Event, 1, None);
@@ -523,7 +531,7 @@ mod tests {
                         frames.last_mut().unwrap().insert(step as u32);
                     }
                     4 | 5 if frames.len() > 1 => {
-                        recorder.leave([FrameEnd::Success, FrameEnd::Revert][step - 4], &Bytes::new(), None);
+                        recorder.leave([FrameEnd::Success, FrameEnd::Revert][step - 4], &Bytes::new(), || None);
                         let inner = frames.pop().filter(|_| step == 4);
                         frames.last_mut().unwrap().extend(inner.into_iter().flatten());
                     }
@@ -546,7 +554,7 @@ mod tests {
         for number in 1..=10 * MAX_KNOWN {
             enter(&mut recorder, U256::from(number).into(), TWO);
             assert!(recorder.is_ours(), "recognised, remembered or not");
-            recorder.leave(FrameEnd::Success, &Bytes::new(), None);
+            recorder.leave(FrameEnd::Success, &Bytes::new(), || None);
             assert!(recorder.known.len() <= MAX_KNOWN);
         }
     }

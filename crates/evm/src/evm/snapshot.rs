@@ -113,6 +113,11 @@ impl Snapshot {
         }
     }
 
+    /// Whether a fork has been created, even if none is selected.
+    pub fn has_forks(&self) -> bool {
+        self.forks.is_some()
+    }
+
     /// Whether the last call has left a word in transient storage.
     pub fn has_transient_storage(&self) -> bool {
         self.transient.is_some()

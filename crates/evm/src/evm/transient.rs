@@ -1,4 +1,5 @@
-//! Copies the transient storage that a call leaves for the next call of the same transaction.
+//! Saves what revm clears at the end of a call: the transient storage, for the next call of the same transaction, and the
+//! journal's entries, with which a fast run undoes the call.
 
 use super::observed::Observed;
 use alloy_primitives::{Address, U256};
@@ -11,7 +12,7 @@ use std::{cell::Cell, convert::Infallible};
 /// The nonzero words in transient storage at the end of a call, each with its account and slot, in order.
 pub(super) type Words = Vec<(Address, U256, U256)>;
 
-/// Runs a transaction as mainnet does, and copies its transient storage before that is cleared.
+/// Runs a transaction as mainnet does, and saves its transient storage and its journal entries.
 #[derive(Default)]
 pub(super) struct CopyingHandler(pub(super) Cell<Words>);
 
@@ -28,6 +29,8 @@ impl Handler for CopyingHandler {
         }
         words.sort_unstable();
         self.0.set(words);
-        MainnetHandler::<_, Self::Error, _>::default().reward_beneficiary(evm, result)
+        MainnetHandler::<_, Self::Error, _>::default().reward_beneficiary(evm, result)?;
+        std::mem::swap(&mut evm.undo, &mut evm.inner.ctx.journaled_state.journal);
+        Ok(())
     }
 }

@@ -55,7 +55,7 @@ impl Tallies {
 
     /// Adds the arguments of the functions that returned in the executor's last call.
     pub(crate) fn add_arguments(&mut self, executor: &Executor) {
-        for (function, used) in executor.returned().iter().zip(executor.returned_arguments()) {
+        for (function, used) in executor.returned_with_arguments() {
             self.arguments.entry(*function).or_default().merge(*used);
         }
     }

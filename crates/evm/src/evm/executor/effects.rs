@@ -1,7 +1,6 @@
 //! The effects of an [`Executor`]'s last call: its state changes and its observation.
 
 use super::{Call, Executor};
-use crate::evm::recorder::UsedArguments;
 use crate::{
     code::{Derivation, ProgramId},
     evm::{
@@ -10,6 +9,7 @@ use crate::{
         checker::Check,
         mapping_keys,
         observation::{BlockVisit, Observation, SlotWrite},
+        recorder::UsedArguments,
         snapshot::Snapshot,
     },
 };
@@ -110,7 +110,7 @@ impl Executor {
     }
 
     /// The state after applying the last call's `changes`. A failed call's cheatcode effects are discarded.
-    fn with(&self, changes: EvmState) -> Snapshot {
+    pub(super) fn with(&self, changes: EvmState) -> Snapshot {
         let (machine, before) = (&self.evm.inner.ctx, &self.evm.inner.ctx.journaled_state.database);
         let keys = machine.chain.checker.as_ref().and_then(|checker| checker.keys.as_ref());
         let paths = keys.map(|keys| keys.paths(&changes, |slot| before.mapping_path(slot).is_some()));
@@ -122,13 +122,13 @@ impl Executor {
         after.with_mapping_paths(paths.unwrap_or_default())
     }
 
-    /// The arguments of each function that has [returned](Self::returned).
-    pub fn returned_arguments(&self) -> &[UsedArguments] {
-        if self.succeeded { &self.evm.inner.ctx.chain.recorder.kept.arguments } else { &[] }
+    /// The functions that returned in the last call and were not rolled back, each by its code and selector.
+    pub fn returned(&self) -> impl ExactSizeIterator<Item = (ProgramId, [u8; 4])> + Clone {
+        self.returned_with_arguments().iter().map(|(function, _)| *function)
     }
 
-    /// The functions that returned in the last call and were not rolled back, each by its code and selector.
-    pub fn returned(&self) -> &[(ProgramId, [u8; 4])] {
+    /// The same, each with its arguments.
+    pub fn returned_with_arguments(&self) -> &[((ProgramId, [u8; 4]), UsedArguments)] {
         if self.succeeded { &self.evm.inner.ctx.chain.recorder.kept.returned } else { &[] }
     }
 

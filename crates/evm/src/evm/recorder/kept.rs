@@ -7,10 +7,8 @@ use crate::{code::ProgramId, evm::observation::BlockVisit};
 pub(in crate::evm) struct Kept {
     /// The entered blocks, each once.
     pub(in crate::evm) blocks: Vec<BlockVisit>,
-    /// The code and the selector of the frames that returned.
-    pub(in crate::evm) returned: Vec<(ProgramId, [u8; 4])>,
-    /// The arguments of each of those frames.
-    pub(in crate::evm) arguments: Vec<UsedArguments>,
+    /// The code and the selector of the frames that returned, each with its arguments.
+    pub(in crate::evm) returned: Vec<((ProgramId, [u8; 4]), UsedArguments)>,
     /// Indices into the observation's writes.
     pub(in crate::evm) writes: Vec<usize>,
 }
@@ -35,7 +33,6 @@ impl Kept {
     pub(super) fn truncate(&mut self, checkpoint: Checkpoint) {
         self.blocks.truncate(checkpoint.blocks);
         self.returned.truncate(checkpoint.returned);
-        self.arguments.truncate(checkpoint.returned);
         self.writes.truncate(checkpoint.writes);
     }
 }

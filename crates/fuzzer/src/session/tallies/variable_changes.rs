@@ -57,16 +57,16 @@ impl VariableChanges {
             let old = latest.insert((write.address, write.slot), write.value);
             let bits = write.value ^ old.unwrap_or_else(|| before.slot(write.address, write.slot));
             if !bits.is_zero() && !self.attribute(harness, program, executor.derivation(write.slot), bits) {
-                let own = executor.returned().iter().filter(|(of, _)| *of == program);
+                let own = executor.returned().filter(|(of, _)| *of == program);
                 self.untraced.entry(program).or_default().extend(own.map(|(_, selector)| selector));
             }
         }
         for function in executor.returned() {
             if !created.contains(&function.0) {
-                self.after_setup.insert(*function);
+                self.after_setup.insert(function);
             } else if harness.calls.property(call).is_none() {
                 // A factory initializes its product.
-                self.in_setup.insert(*function);
+                self.in_setup.insert(function);
             }
         }
     }
@@ -136,6 +136,6 @@ fn owner(harness: &Harness, executor: &Executor, write: &SlotWrite) -> Option<Pr
     }
     let checked =
         executor.checks().iter().filter(|check| check.account == write.address).filter_map(|check| check.program);
-    let later = executor.returned().iter().map(|(id, _)| *id).skip_while(|id| *id != writer);
+    let later = executor.returned().map(|(id, _)| id).skip_while(|id| *id != writer);
     checked.chain(later).find(|id| !is_library(id))
 }

@@ -76,7 +76,7 @@ impl Effect {
             created: created_by(executor),
             frames: frames.collect(),
             blocks: seen.blocks.clone(),
-            returned: executor.returned().to_vec(),
+            returned: executor.returned().collect(),
             after,
         }
     }
