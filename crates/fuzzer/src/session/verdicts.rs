@@ -35,6 +35,11 @@ const SLOW_RUNS: u64 = 8;
 /// In an editor, a test is pending until `vm.assume` has rejected this many inputs. Heuristic.
 const FEW_REJECTS: u64 = 256;
 
+/// In assertion mode, a function with fewer calls than forge's default for a fuzz test is starved, if the other functions had
+/// `STARVED_FACTOR` times as many on average. Heuristic.
+const ENOUGH_CALLS: u64 = 256;
+const STARVED_FACTOR: u64 = 8;
+
 /// The result of one test.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TestVerdict {
@@ -250,6 +255,10 @@ impl Results<'_> {
         if let Some(skip) = self.obstacle(test, record) {
             return Checked::Skipped(skip);
         }
+        if self.is_starved(test, record) {
+            let why = format!("it had only {}, far fewer than the other functions", counted(record.calls, "call"));
+            return Checked::Skipped(Skip::pending(format!("{why}; allow more `--executions` or `--seconds`"), ""));
+        }
         let required = fuzz_runs::required(&self.session.harness, test);
         if record.calls - record.given_up >= required {
             return Checked::Held(());
@@ -259,6 +268,17 @@ impl Results<'_> {
             true => Skip::pending(format!("{too_few}; allow more `--executions` or `--seconds`"), ""),
             false => not_run(format!("{too_few}; use `bound` on inputs that are rejected or need much gas")),
         })
+    }
+
+    fn is_starved(&self, test: CallId, record: &CallRecord) -> bool {
+        let harness = &self.session.harness;
+        if record.calls >= ENOUGH_CALLS || harness.calls.property(test).is_some() || !harness.is_assertion_test(test) {
+            return false;
+        }
+        let others =
+            self.records.0.iter().filter(|(call, _)| **call != test && harness.calls.property(**call).is_none());
+        let calls = Vec::from_iter(others.map(|(_, other)| other.calls));
+        STARVED_FACTOR * record.calls * (calls.len() as u64) < calls.iter().sum()
     }
 
     /// Why a test without a finding has not passed.
