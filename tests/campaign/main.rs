@@ -9,6 +9,7 @@ mod choices;
 mod deep;
 mod enablers;
 mod exchange;
+mod fast_loop;
 mod findings;
 mod fixtures;
 mod golden;

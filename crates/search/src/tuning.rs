@@ -45,8 +45,8 @@ tuning! {
     call_from_state_weight: u32 = 20;
     /// The weight of a random walk of several calls.
     walk_weight: u32 = 30;
-    /// The part of its share that a solver keeps while it reaches less new code than the drawn stages, per mille.
-    least_earned: u64 = 1_000;
+    /// The part of its share that a solver keeps while it reaches less new code than the fast loop, per mille.
+    least_earned: u64 = 100;
     /// Mutations of the last transaction of an entry when it is picked.
     mutations_per_entry: u32 = 16;
     /// The maximum number of state-changing calls in a walk.
@@ -188,10 +188,29 @@ tuning! {
     random_depth: usize = 24;
     /// `random_depth` in a test contract. Tuned on the time to break ten invariants, with seeds 1 to 16.
     test_random_depth: usize = 48;
-    /// `least_earned` in a harness with handlers. Tuned on three harnesses of scfuzzbench, with seeds 1 to 4.
-    handler_least_earned: u64 = 40;
-    /// `mutate_sequence_weight` in a harness with handlers, tuned likewise.
-    handler_mutate_sequence_weight: u32 = 15;
+    /// `max_depth` in a test contract. Tuned like the following.
+    test_max_depth: usize = 100;
+
+    // The fast loop. Tuned on the failing checks in two harnesses of scfuzzbench, with seeds 1 to 72.
+
+    /// The most calls of a walk.
+    max_fast_walk: u32 = 100;
+    /// The most checkpoints.
+    max_checkpoints: usize = 512;
+    /// The percentage of walks that start from the miss of a check.
+    miss_percent: u32 = 8;
+    /// The percentage of the other walks that start from a checkpoint.
+    checkpoint_percent: u32 = 50;
+    /// The percentage of walks that leave out functions.
+    swarm_percent: u32 = 25;
+    /// A function gets at most this many times the work of the median one.
+    slow_function_factor: u64 = 6;
+    /// The percentage of rare effects that a variant of their call follows.
+    follow_percent: u32 = 60;
+    /// The percentage of drawn calls that pass a word which the setup or the walk has shown.
+    seen_value_percent: u32 = 6;
+    /// The percentage of drawn calls that measure the distances of open checks.
+    measured_percent: u32 = 3;
 }
 
 impl Tuning {
@@ -203,19 +222,9 @@ impl Tuning {
             mutations_per_entry: self.test_mutations_per_entry,
             walk_weight: self.test_walk_weight,
             max_walk: self.test_max_walk,
+            max_depth: self.test_max_depth,
             random_depth: self.test_random_depth,
             ..self.clone()
-        }
-    }
-
-    /// The tuning for invariant tests and other harnesses with handlers and without fuzz tests. Random walks find most there, so
-    /// the solvers wait until those stall.
-    #[must_use]
-    pub fn of_handlers(&self) -> Self {
-        Self {
-            least_earned: self.handler_least_earned,
-            mutate_sequence_weight: self.handler_mutate_sequence_weight,
-            ..self.of_tests()
         }
     }
 }

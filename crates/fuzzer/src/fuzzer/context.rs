@@ -105,13 +105,7 @@ impl Context {
         }
         let is_test = harness.kind() != HarnessKind::Contract && harness.has_fixed_setup();
         let has_fuzz_tests = harness.calls.rules().properties.iter().any(|property| property.kind.is_drawn());
-        let tuning = if !is_test {
-            session.tuning.clone()
-        } else if harness.calls.has_handlers() && !has_fuzz_tests {
-            Arc::new(session.tuning.of_handlers())
-        } else {
-            Arc::new(session.tuning.of_tests())
-        };
+        let tuning = if is_test { Arc::new(session.tuning.of_tests()) } else { session.tuning.clone() };
         let max_depth = harness.calls.rules().max_calls.map_or(tuning.max_depth, |calls| calls.min(tuning.max_depth));
         let mut experiments = Experiments::default();
         experiments.join(&session);

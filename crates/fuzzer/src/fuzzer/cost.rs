@@ -24,6 +24,8 @@ const BRANCH_GAS: u64 = 5_000;
 pub(super) struct Cost {
     /// The gas of all work, including triage and deployments.
     pub(super) total: u64,
+    /// The part of it that fast runs have spent.
+    pub(super) fast: u64,
     /// The gas of the most expensive step of the first setup.
     pub(super) largest_step: u64,
     /// Whether calls get the full gas limit for now, as a stored sequence does.

@@ -82,6 +82,12 @@ struct Nearest {
     spent: u64,
 }
 
+impl Nearest {
+    fn is_beaten_by(&self, distance: U256) -> bool {
+        distance < self.distance - (self.distance >> LEAST_GAIN)
+    }
+}
+
 /// The misses of one aim.
 pub(super) struct Front {
     aim: Aim,
@@ -210,8 +216,7 @@ impl Feedback for Frontier {
             if facts.succeeded() {
                 self.open_checks.add_passing_edge(Edge::of(branch));
             }
-            // The last four edges, in 16 bits each.
-            context = context << 16 | spread(missed.number()) >> 48;
+            context = next_context(context, missed);
         }
     }
 }
@@ -374,6 +379,37 @@ impl Frontier {
         Some((front.aim, other.unwrap_or(nearest).clone()))
     }
 
+    /// A miss of any open check. Each check is as likely as any other.
+    pub(super) fn pick_check(&self, rng: &mut impl Rng) -> Option<Miss> {
+        let front =
+            self.fronts.choose_weighted(rng, |front| u32::from(front.is_check && !front.nearest.is_empty())).ok()?;
+        Some(front.nearest.choose(rng)?.miss.clone())
+    }
+
+    /// Whether a call of a function came nearer to an open check than any miss that is kept.
+    pub(super) fn is_nearer_to_check(&self, function: CallId, observation: &Observation) -> bool {
+        let mut context = 0;
+        for branch in &observation.branches {
+            let missed = Edge::of(branch).other();
+            if !branch.in_source && !self.generated.contains(&missed) {
+                continue;
+            }
+            let is_shared = self.open_checks.would_fail_at(function, missed);
+            let aim = if is_shared { Aim::SharedCheck(function, missed) } else { Aim::Edge(missed) };
+            if let Some(front) = self.indices.get(&aim).map(|index| &self.fronts[*index]).filter(|front| front.is_check)
+            {
+                let distance = Distance::of(branch);
+                let is_relatively_nearer =
+                    distance.relative().is_some_and(|relative| front.is_nearer(!context, relative));
+                if is_relatively_nearer || front.is_nearer(context, distance.absolute) {
+                    return true;
+                }
+            }
+            context = next_context(context, missed);
+        }
+        false
+    }
+
     /// Charges work that came no nearer. It weighs less near an edit, and more in a dependency or a library.
     pub(super) fn charge(&mut self, session: &Session, aim: Aim, part: u64, transactions: u64) {
         let Some(front) = self.front(aim) else { return };
@@ -424,6 +460,11 @@ impl Frontier {
     }
 }
 
+/// The last four edges that a run has missed, in 16 bits each. They tell the parts of a condition apart.
+fn next_context(context: u64, missed: Edge) -> u64 {
+    context << 16 | spread(missed.number()) >> 48
+}
+
 /// Whether a branch is of the fuzzed contract, and not inherited from a package.
 fn is_in_own_code(session: &Session, edge: Edge) -> bool {
     let harness = &session.harness;
@@ -437,6 +478,12 @@ impl Front {
         self.is_check || self.leads_to_target
     }
 
+    /// Whether a miss of a check would be kept as the nearest of its part.
+    fn is_nearer(&self, part: u64, distance: U256) -> bool {
+        let known = self.nearest.iter().find(|known| known.miss.part == part);
+        known.map_or(self.nearest.len() < MAX_PARTS, |known| known.is_beaten_by(distance))
+    }
+
     /// Keeps a miss if it is the nearest of its part, or as near with a shorter sequence.
     fn add(&mut self, part: u64, distance: U256, rank: usize, miss: impl FnOnce(u64) -> Miss) {
         let Some(known) = self.nearest.iter_mut().find(|known| known.miss.part == part) else {
@@ -446,7 +493,7 @@ impl Front {
             }
             return;
         };
-        if distance < known.distance - (known.distance >> LEAST_GAIN) {
+        if known.is_beaten_by(distance) {
             let former = std::mem::replace(known, Nearest { miss: miss(part), distance, spent: 0 });
             self.keep_other(former.miss);
             self.gain();

@@ -5,7 +5,7 @@ use crate::session::Session;
 use alloy_primitives::map::HashSet;
 use bellwether_evm::{
     code::Programs,
-    evm::{CHEATCODE_ADDRESS, Changes, Executor, ReadSet},
+    evm::{CHEATCODE_ADDRESS, Changes, Executor, FastRun, ReadSet},
 };
 use bellwether_oracle::oracle::Violation;
 use bellwether_search::corpus::State;
@@ -71,6 +71,13 @@ impl Invariants {
         }
     }
 
+    /// The same for a fast call. A path that reads the block or a balance is learned when its new code runs in full.
+    pub(super) fn learn_fast(&mut self, call: CallId, run: &FastRun<'_>) {
+        if let Some(invariant) = self.known.get_mut(&call) {
+            run.add_reads(&mut invariant.reads);
+        }
+    }
+
     /// Records a violation if the call is an invariant.
     pub(super) fn record_violation(&mut self, call: CallId, violation: Violation) {
         self.known.entry(call).and_modify(|invariant| invariant.violation = Some(violation));
@@ -88,7 +95,7 @@ impl Invariants {
             && !rng.random_ratio(1, REPORTED_INTERVAL)
     }
 
-    /// The latest unchecked state that is worth checking, given the total gas spent, `all_gas`. The changes of skipped
+    /// The latest unchecked state that is worth checking, given the gas of all full runs, `all_gas`. The changes of skipped
     /// ancestors are merged into the result.
     pub(super) fn next(&mut self, all_gas: u64) -> Option<Unchecked> {
         loop {

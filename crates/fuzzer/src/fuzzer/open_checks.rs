@@ -32,9 +32,13 @@ impl OpenChecks {
         self.functions.choose(rng).copied()
     }
 
+    pub(super) fn is_open(&self, function: CallId) -> bool {
+        self.functions.binary_search(&function).is_ok()
+    }
+
     /// Whether a function has not failed, and would if it took this edge.
     pub(super) fn would_fail_at(&self, function: CallId, edge: Edge) -> bool {
-        self.failing_edges.contains(&edge) && self.functions.binary_search(&function).is_ok()
+        self.failing_edges.contains(&edge) && self.is_open(function)
     }
 
     /// Learns from the first run in which a function failed an assertion.

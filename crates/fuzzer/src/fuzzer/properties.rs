@@ -93,7 +93,7 @@ impl Context {
 
     /// Calls the invariants in the states to which the last step led.
     pub(super) fn check_properties(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        while let Some(unchecked) = self.invariants.next(self.cost.total) {
+        while let Some(unchecked) = self.invariants.next(self.cost.total - self.cost.fast) {
             let mut affected: Vec<CallId> = self.affected(&unchecked.changes).collect();
             affected.retain(|call| !self.invariants.is_skipped(*call, &self.session, &mut self.rng));
             if budget.left() < affected.len() as u64 {

@@ -2,7 +2,7 @@
 
 use super::context::Context;
 use alloy_primitives::{Address, B256, U256};
-use bellwether_search::corpus::State;
+use bellwether_search::corpus::{Keys, State};
 use bellwether_world::input::{Parameter, Transaction, Type, Value};
 use rand::{RngExt, seq::IndexedRandom};
 
@@ -13,12 +13,41 @@ const NUMBERS: u32 = 32;
 /// The fewest shared arguments that count as a composite key. A struct counts on its own.
 const MIN_KEY_ARGUMENTS: usize = 2;
 
+/// A call before the one that is being drawn.
+#[derive(Clone, Copy)]
+pub(super) struct EarlierCall<'a> {
+    call: &'a Transaction,
+    /// The identifiers that it produced, if they are known.
+    keys: Option<&'a Keys>,
+}
+
+impl<'a> EarlierCall<'a> {
+    pub(super) fn without_keys(call: &'a Transaction) -> Self {
+        Self { call, keys: None }
+    }
+
+    /// The calls that led to a state, the latest first.
+    pub(super) fn before(state: &'a State) -> impl Iterator<Item = Self> {
+        state.ancestors().filter_map(|state| Some(Self { call: &state.from.as_ref()?.1, keys: Some(&state.keys) }))
+    }
+}
+
 impl Context {
     /// Relates a call to those before it. It may get the last call's sender, or a sender that call passed. It may also
     /// get the arguments that an earlier call hashed together, or one argument from this or an earlier call: a value of
     /// the same type, a sender, a `msg.value` or a key.
     pub(super) fn reuse_arguments(&mut self, state: &State, transaction: &mut Transaction) {
-        if let Some((_, last)) = &state.from {
+        self.reuse_from(EarlierCall::before(state), transaction);
+    }
+
+    /// The same after these calls, the latest first.
+    pub(super) fn reuse_from<'a>(
+        &mut self,
+        earlier: impl Iterator<Item = EarlierCall<'a>>,
+        transaction: &mut Transaction,
+    ) {
+        let earlier = Vec::from_iter(earlier.take(self.tuning.related_calls));
+        if let Some(EarlierCall { call: last, .. }) = earlier.first() {
             match self.rng.random_range(0..6_u32) {
                 0 | 1 => transaction.sender = last.sender,
                 2 => transaction.sender = self.named_by(last).unwrap_or(transaction.sender),
@@ -28,14 +57,14 @@ impl Context {
         if transaction.arguments.is_empty() {
             return;
         }
-        if let Some(same) = self.hashed_before(state, transaction)
+        if let Some(same) = self.hashed_before(&earlier, transaction)
             && self.rng.random()
         {
             same.into_iter().for_each(|(at, value)| transaction.arguments[at] = value);
             return;
         }
         if self.rng.random_range(0..3_u32) == 0 {
-            self.reuse_argument(state, transaction);
+            self.reuse_argument(&earlier, transaction);
         }
     }
 
@@ -58,12 +87,11 @@ impl Context {
     }
 
     /// The argument values to copy, by index, from the latest matching call that hashed several arguments into one key.
-    fn hashed_before(&self, state: &State, transaction: &Transaction) -> Option<Vec<(usize, Value)>> {
+    fn hashed_before(&self, earlier: &[EarlierCall<'_>], transaction: &Transaction) -> Option<Vec<(usize, Value)>> {
         let calls = &self.session.harness.calls;
         let wanted = &calls.function(transaction.call).inputs;
-        let earlier = state.ancestors().take(self.tuning.related_calls);
-        let mut hashing = earlier.filter(|state| state.keys.hashes_arguments).filter_map(|state| state.from.as_ref());
-        hashing.find_map(|(_, call)| {
+        let mut hashing = earlier.iter().filter(|earlier| earlier.keys.is_some_and(|keys| keys.hashes_arguments));
+        hashing.find_map(|EarlierCall { call, .. }| {
             let had = &calls.function(call.call).inputs;
             let same = in_common(wanted, had);
             let values: Vec<(usize, Value)> =
@@ -73,7 +101,7 @@ impl Context {
         })
     }
 
-    fn reuse_argument(&mut self, state: &State, transaction: &mut Transaction) {
+    fn reuse_argument(&mut self, earlier: &[EarlierCall<'_>], transaction: &mut Transaction) {
         let calls = &self.session.harness.calls;
         let at = self.rng.random_range(0..transaction.arguments.len());
         let wanted = &calls.function(transaction.call).inputs[at].ty;
@@ -108,9 +136,8 @@ impl Context {
             }
         };
         collect(transaction, Some(at), &[]);
-        for earlier in state.ancestors().take(self.tuning.related_calls) {
-            let Some((_, call)) = &earlier.from else { break };
-            collect(call, None, &earlier.keys.words);
+        for EarlierCall { call, keys } in earlier {
+            collect(call, None, keys.map_or(&[], |keys| &keys.words));
         }
         if let Some(value) = values.choose(&mut self.rng) {
             transaction.arguments[at] = value.clone();

@@ -130,6 +130,16 @@ impl CallRecords {
         self.0.is_empty()
     }
 
+    /// Counts a call and how it ended.
+    pub(crate) fn count(&mut self, call: CallId, outcome: &Outcome) -> &mut CallRecord {
+        let record = self.0.entry(call).or_default();
+        record.calls += 1;
+        record.succeeded += u64::from(outcome.status == Status::Success);
+        record.given_up += u64::from(outcome.is_given_up());
+        record.rejected += u64::from(outcome.is_given_up() && !outcome.is_skipped());
+        record
+    }
+
     /// Records a call's outcome. Returns whether it is an optimization property that reached a new maximum.
     pub(crate) fn record(
         &mut self,
@@ -138,12 +148,8 @@ impl CallRecords {
         (outcome, executor): (&Outcome, &Executor),
         sequence: impl Fn() -> Sequence,
     ) -> bool {
-        let record = self.0.entry(call).or_default();
+        let record = self.count(call, outcome);
         let observation = executor.observation();
-        record.calls += 1;
-        record.succeeded += u64::from(outcome.status == Status::Success);
-        record.given_up += u64::from(outcome.is_given_up());
-        record.rejected += u64::from(outcome.is_given_up() && !outcome.is_skipped());
         if let Some(new) =
             observation.calls.unvalidated.as_ref().filter(|unvalidated| !unvalidated.is_subset(&record.unvalidated))
         {

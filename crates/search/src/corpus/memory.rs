@@ -99,7 +99,7 @@ impl Drop for MemoryCharge {
 }
 
 /// The approximate size of a transaction, in bytes.
-pub(crate) fn of_transaction(transaction: &Transaction) -> u64 {
+pub fn of_transaction(transaction: &Transaction) -> u64 {
     size_of::<Transaction>() as u64 + transaction.arguments.iter().map(of_value).sum::<u64>()
 }
 

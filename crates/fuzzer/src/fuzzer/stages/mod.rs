@@ -9,6 +9,7 @@ mod confirm_states;
 mod constructor;
 mod counters;
 mod deploy;
+mod fast_loop;
 mod first_runs;
 mod funds;
 mod indirect;
@@ -82,6 +83,7 @@ impl Stages {
             ("unblock", Box::new(unblock::Unblock::of(cx))),
             ("search", Box::new(search::JustMissed::new(&cx.session.tuning))),
             ("reach", Box::new(reach::Reach::default())),
+            ("fast-loop", Box::new(fast_loop::FastLoop::of(cx))),
             ("splice", Box::new(splice::Splice)),
             ("mutate-last", Box::new(mutate_last::MutateLast)),
             ("walk", Box::new(walk::Walk::of(calls))),

@@ -19,6 +19,8 @@ const BESIDE_NEW_CHECK: u64 = 100;
 pub(super) const NEW_CHECK: u64 = 8_000;
 /// Steps that aim at an edit or another target.
 pub(super) const NEAR_TARGET: u64 = 4_000;
+/// The fast loop at the start of a run.
+pub(super) const FIRST_FAST_LOOP: u64 = 1_000;
 /// Calls of an earlier build that ran the lines of a new check.
 pub(super) const REPLAY_FOR_NEW_CHECK: u64 = 1_000;
 pub(super) const REPLAY: u64 = 300;
@@ -58,8 +60,10 @@ pub(super) enum Claim {
     /// It has nothing to do yet, and saves up its share of about this many transactions.
     Saving(u64),
     Share(u64),
-    /// This share if the stage has lately reached as much new code for its work as the drawn stages, and otherwise a part of it.
+    /// This share, unless there is a baseline that has lately reached more new code for its work. Then a part of it.
     Earned(u64),
+    /// This share, for the stage that the earned shares and the drawn stages are compared with.
+    Baseline(u64),
     /// It goes next, unless a new check comes first.
     Next,
     /// No later stage of the table runs before it.
@@ -70,6 +74,13 @@ impl Claim {
     /// This claim if the stage is due, and otherwise none.
     pub(super) fn when(self, is_due: bool) -> Self {
         if is_due { self } else { Self::None }
+    }
+
+    fn share(self) -> u64 {
+        match self {
+            Self::Share(share) | Self::Earned(share) | Self::Baseline(share) => share.max(1),
+            Self::None | Self::Saving(_) | Self::Next | Self::First => 0,
+        }
     }
 }
 
@@ -107,27 +118,31 @@ impl Scheduler {
     /// Reads the claims in the order of the table, up to the first that cannot wait.
     pub(super) fn next(&mut self, claims: impl Iterator<Item = Claim>, puts_check_first: bool) -> Turn {
         let mut shares = Vec::new();
+        let mut baseline = None;
         for (stage, claim) in claims.enumerate() {
             match claim {
                 Claim::None => self.stride.rest(stage, 0.0),
                 Claim::Saving(transactions) => self.stride.rest(stage, (transactions * TRANSACTION / ALL) as f64),
-                Claim::Share(share) => shares.push((stage, share.max(1))),
-                Claim::Earned(share) => shares.push((stage, self.earned(stage, share).max(1))),
-                Claim::Next if puts_check_first => shares.push((stage, BESIDE_NEW_CHECK)),
+                Claim::Share(_) | Claim::Earned(_) => shares.push((stage, claim)),
+                Claim::Baseline(share) => {
+                    baseline = Some(stage);
+                    shares.push((stage, Claim::Share(share)));
+                }
+                Claim::Next if puts_check_first => shares.push((stage, Claim::Share(BESIDE_NEW_CHECK))),
                 Claim::Next | Claim::First => return Turn::outside_shares(stage),
             }
         }
-        let claimed: u64 = shares.iter().map(|(_, share)| share).sum();
-        shares.push((self.drawn, ALL.saturating_sub(claimed).max(DRAWN)));
-        let bid = self.stride.pick(shares.into_iter().map(|(client, share)| Bid { client, share: share as f64 }));
+        let claimed: u64 = shares.iter().map(|(_, claim)| claim.share()).sum();
+        shares.push((self.drawn, Claim::Earned(ALL.saturating_sub(claimed).max(DRAWN))));
+        let bids = shares.into_iter().map(|(client, claim)| {
+            let part = match (claim, baseline) {
+                (Claim::Earned(_), Some(baseline)) => self.progress[client].rate() / self.progress[baseline].rate(),
+                _ => 1.0,
+            };
+            Bid { client, share: claim.share() as f64 * part.clamp(self.least_earned as f64 / ALL as f64, 1.0) }
+        });
+        let bid = self.stride.pick(bids);
         Turn { stage: bid.map(|bid| bid.client).filter(|client| *client != self.drawn), bid }
-    }
-
-    /// The part of a share that a stage has earned.
-    fn earned(&self, stage: usize, share: u64) -> u64 {
-        let ratio = self.progress[stage].rate() / self.progress[self.drawn].rate();
-        let part = (ALL as f64 * ratio) as u64;
-        share * part.max(self.least_earned).min(ALL) / ALL
     }
 
     /// Charges a step, in which `discoveries` calls reached new code.
@@ -175,16 +190,17 @@ mod tests {
     }
 
     #[test]
-    fn a_solver_gets_its_share_only_while_it_keeps_up_with_the_drawn_stages() {
-        let mut scheduler = Scheduler::new(1, 40);
-        // The solver's percentage of the steps, once the shares have settled.
-        let mut percent = |[of_solver, of_drawn]: [u64; 2]| {
-            let steps = Vec::from_iter((0..20_000).map(|_| {
-                let turn = scheduler.next([Claim::Earned(500)].into_iter(), false);
-                scheduler.charge(turn, 64 * TRANSACTION, if turn.stage.is_some() { of_solver } else { of_drawn });
-                turn.stage.is_some()
-            }));
-            (steps[10_000..].iter().filter(|is_solver| **is_solver).count() + 50) / 100
+    fn a_solver_gets_its_share_only_while_it_keeps_up_with_the_baseline() {
+        let mut scheduler = Scheduler::new(2, 40);
+        // The solver's steps for each hundred of the baseline, once the shares have settled.
+        let mut percent = |discoveries: [u64; 2]| {
+            let mut steps = [0_u64; 3];
+            for step in 0..40_000 {
+                let turn = scheduler.next([Claim::Earned(2_000), Claim::Baseline(4_000)].into_iter(), false);
+                scheduler.charge(turn, 64 * TRANSACTION, turn.stage.map_or(0, |stage| discoveries[stage]));
+                steps[turn.stage.unwrap_or(2)] += u64::from(step >= 20_000);
+            }
+            (100 * steps[0] + steps[1] / 2) / steps[1]
         };
         assert_eq!(percent([0, 1]), 2);
         assert_eq!(percent([0, 0]), 50);

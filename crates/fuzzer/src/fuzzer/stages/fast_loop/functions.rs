@@ -1,0 +1,107 @@
+//! [`Functions`] decides how often a walk calls each function of a harness. Open checks and functions with effects get equal
+//! shares of the calls, and a slow function gets a bounded share of the work.
+
+use crate::{
+    fuzzer::{context::Context, open_checks::OpenChecks},
+    work::TRANSACTION,
+};
+use bellwether_world::{harness::Harness, input::CallId};
+use rand::{Rng, RngExt, distr::weighted::WeightedIndex};
+
+/// The weight of a function with a full share.
+const FULL: u64 = 1 << 20;
+/// The calls after which a function without an effect and without an open check gets `1 / IDLE_DIVISOR` of that. Heuristics.
+const TRIAL_CALLS: u64 = 64;
+const IDLE_DIVISOR: u64 = 8;
+/// A function's effect is rare if at most one in this many calls has it. Heuristic.
+const RARE: u64 = 3;
+/// A walk that leaves out functions keeps one in two to one in this many. Heuristic.
+const MAX_SWARM_DIVISOR: u32 = 4;
+
+/// In ascending order.
+#[derive(Default)]
+pub(super) struct Functions(Vec<Function>);
+
+struct Function {
+    call: CallId,
+    calls: u64,
+    /// The calls that had an effect.
+    effects: u64,
+    work: u64,
+}
+
+/// How often one walk calls each function.
+pub(super) struct Weights {
+    index: WeightedIndex<u64>,
+    /// The work of a call above which a function counts as slow.
+    pub(super) affordable: u64,
+}
+
+impl Functions {
+    pub(super) fn of(harness: &Harness) -> Self {
+        let table = &harness.calls;
+        let is_handler = |call: &CallId| table.property(*call).is_none() && !table.is_created(call.target);
+        let matters = |call: &CallId| table.can_change_state(*call) || harness.is_assertion_test(*call);
+        let mut calls = Vec::from_iter(table.calls().iter().copied().filter(is_handler).filter(matters));
+        calls.sort_unstable();
+        Self(calls.into_iter().map(|call| Function { call, calls: 0, effects: 0, work: 0 }).collect())
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The weights for a walk. Some walks leave out most functions (swarm testing; Groce et al., ISSTA 2012), since a call that
+    /// pauses or empties a protocol keeps the others from building a deep state.
+    pub(super) fn weights(&self, cx: &mut Context) -> Weights {
+        let mut costs = Vec::from_iter(self.0.iter().map(Function::cost));
+        let middle = costs.len() / 2;
+        let affordable = *costs.select_nth_unstable(middle).1 * cx.tuning.slow_function_factor;
+        let is_swarm = cx.rng.random_ratio(cx.tuning.swarm_percent, 100);
+        let divisor = if is_swarm { cx.rng.random_range(2..=MAX_SWARM_DIVISOR) } else { 1 };
+        let weights = self.0.iter().map(|function| {
+            let weight = function.weight(&cx.frontier.open_checks, affordable);
+            // The smaller weights count only if all functions are left out.
+            if cx.rng.random_ratio(1, divisor) { weight * FULL } else { weight }
+        });
+        Weights { index: WeightedIndex::new(weights).expect("there is a function, and no weight is zero"), affordable }
+    }
+
+    pub(super) fn pick(&self, weights: &Weights, rng: &mut impl Rng) -> CallId {
+        self.0[rng.sample(&weights.index)].call
+    }
+
+    /// Counts a call. That of an invariant is ignored.
+    pub(super) fn charge(&mut self, call: CallId, work: u64) {
+        if let Some(function) = self.get_mut(call) {
+            function.calls += 1;
+            function.work += work;
+        }
+    }
+
+    /// Counts an effect, and returns whether those of the function are rare.
+    pub(super) fn count_effect(&mut self, call: CallId) -> bool {
+        let Some(function) = self.get_mut(call) else { return false };
+        function.effects += 1;
+        function.calls >= RARE * function.effects
+    }
+
+    fn get_mut(&mut self, call: CallId) -> Option<&mut Function> {
+        let index = self.0.binary_search_by_key(&call, |function| function.call).ok()?;
+        Some(&mut self.0[index])
+    }
+}
+
+impl Function {
+    /// The mean work of a call.
+    fn cost(&self) -> u64 {
+        (self.work / self.calls.max(1)).max(TRANSACTION)
+    }
+
+    /// A function whose calls cost more than `affordable` is called less in proportion.
+    fn weight(&self, open_checks: &OpenChecks, affordable: u64) -> u64 {
+        let is_idle = self.effects == 0 && self.calls >= TRIAL_CALLS && !open_checks.is_open(self.call);
+        let share = if is_idle { FULL / IDLE_DIVISOR } else { FULL };
+        (share * affordable / self.cost().max(affordable)).max(1)
+    }
+}
