@@ -202,6 +202,70 @@ fn a_finding_names_the_contract_that_the_tests_prank_as() {
 }
 
 #[test]
+fn a_hard_coded_sender_has_ether_unless_the_code_reads_balances() {
+    let source = |check: &str| {
+        format!(
+            "contract C {{ address constant RELAY = 0x4200000000000000000000000000000000000777;
+            function pay() external payable {{ require(msg.value > 0); assert({check}); }} }}"
+        )
+    };
+    assert!(!only_failure(&source("msg.sender != RELAY"), "", 3_000).sequence.transactions[0].value.is_zero());
+    assert_no_alarm(&source("RELAY.balance == 0"), 3_000);
+}
+
+/// An ERC-4626 vault whose keeper can invest assets and set some aside. `CASH` is what `maxWithdraw` counts on.
+const LOCKER: &str = "contract C { address immutable keeper = msg.sender; IERC20 public immutable asset;
+    uint256 public totalSupply; uint256 invested; uint256 aside;
+    mapping(address => uint256) public balanceOf; mapping(address => mapping(address => uint256)) public allowance;
+    constructor(IERC20 asset_) { asset = asset_; }
+    function invest(uint256 n) external { require(msg.sender == keeper && n <= liquid()); invested += n; }
+    function setAside() external { require(invested > 0 && liquid() > 1); aside += liquid() / 2; }
+    function liquid() internal view returns (uint256) { return totalSupply - invested - aside; }
+    function maxWithdraw(address who) public view returns (uint256) { return CASH < balanceOf[who] ? CASH : balanceOf[who]; }
+    function maxRedeem(address who) external view returns (uint256) { return maxWithdraw(who); }
+    function deposit(uint256 n, address to) public returns (uint256) { asset.transferFrom(msg.sender, address(this), n);
+        balanceOf[to] += n; totalSupply += n; return n; }
+    function withdraw(uint256 n, address to, address who) public returns (uint256) { require(who == msg.sender && n <= liquid());
+        balanceOf[who] -= n; totalSupply -= n; asset.transfer(to, n); return n; }
+    function mint(uint256 n, address to) external returns (uint256) { return deposit(n, to); }
+    function redeem(uint256 n, address to, address who) external returns (uint256) { return withdraw(n, to, who); }
+    function totalAssets() external view returns (uint256) { return totalSupply; }";
+
+#[test]
+fn a_standard_is_checked_in_the_states_that_own_functions_make_together() {
+    let identities =
+        ["convertToShares", "convertToAssets", "previewDeposit", "previewMint", "previewWithdraw", "previewRedeem"]
+            .map(|name| format!("function {name}(uint256 n) external pure returns (uint256) {{ return n; }}"));
+    let limits = ["maxDeposit", "maxMint"]
+        .map(|name| format!("function {name}(address) external pure returns (uint256) {{ return 2 ** 90; }}"));
+    let rejects_maximum = |cash: &str| {
+        let mut sandbox =
+            project(&format!("{} {} {} }}", LOCKER.replace("CASH", cash), identities.concat(), limits.concat()), "");
+        let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 12_000, &["C"]);
+        ended.findings.iter().any(|finding| finding.message.contains("rejects the amount of `max"))
+    };
+    assert!(rejects_maximum("(totalSupply - invested)"));
+    assert!(!rejects_maximum("liquid()"));
+}
+
+#[test]
+fn a_changed_call_is_signed_with_the_key_of_a_test() {
+    let source = "contract C { address immutable notary; constructor(address notary_) { notary = notary_; }
+        function stamp(uint256 pages, bytes calldata proof) external view {
+            (bytes32 r, bytes32 s) = abi.decode(proof, (bytes32, bytes32));
+            require(ecrecover(keccak256(abi.encode(pages)), uint8(proof[64]), r, s) == notary);
+            assert(pages < 100 || notary != 0x2B5AD5c4795c026514f8317c7a215E218DcCD6cF); } }";
+    let tests = "interface Keys { function addr(uint256) external returns (address);
+            function sign(uint256, bytes32) external returns (uint8, bytes32, bytes32); }
+        contract T { C c; function setUp() public { c = new C(Keys(address(vm)).addr(2)); }
+            function test_stamp() public { (uint8 v, bytes32 r, bytes32 s) = Keys(address(vm)).sign(2, keccak256(abi.encode(3)));
+                c.stamp(3, abi.encodePacked(r, s, v)); } }";
+    let finding = only_failure(source, tests, 5_000);
+    assert!(finding.message.contains("<signed by the test's key>"), "{}", finding.message);
+    assert_eq!(finding.to_json(".")["format"], 9);
+}
+
+#[test]
 fn random_values_are_inputs_of_handlers_and_symbolic_tests() {
     let source = "contract C { uint256 public at; function turn(uint256 to) external { at = to; } }";
     let tests = "contract Handler { C public c = new C(); function turn() external { c.turn(vm.randomUint(0, 1e9)); } }

@@ -169,6 +169,7 @@ impl Context {
         *executor = self.session.harness.executor();
         executor.set_instruments(self.oracles.instruments());
         (self.cost.is_uncapped, self.sampling.takes_all, self.oracles.may_search) = (false, false, true);
+        self.sampling.takes_conformance = false;
         self.light_runs.are_allowed = false;
     }
 

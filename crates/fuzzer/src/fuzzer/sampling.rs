@@ -91,6 +91,8 @@ impl SampleGroup {
 pub(super) struct Sampling {
     /// While set, every call is sampled, without using up the share.
     pub(super) takes_all: bool,
+    /// The same for the oracle that checks token standards, as far as [`Experiments`] has room.
+    pub(super) takes_conformance: bool,
     spent: HashMap<SampleGroup, PerOracle<u64>>,
     /// The transaction count at which each kind of call may overdraw again.
     due: HashMap<Kind, PerOracle<u64>>,
@@ -112,6 +114,10 @@ impl Sampling {
         let has_effect = matches!(group.0.effect, Effect::Storage | Effect::Assets);
         let share = if has_effect { allowed } else { allowed / IDLE_DIVISOR };
         std::array::from_fn(|at| {
+            if self.takes_conformance {
+                let checks_conformance = sampled().nth(at).is_some_and(|oracle| oracle.traits().checks_conformance);
+                return !checks_conformance || group.0.effect == Effect::Panic || experiments.room(at) == Room::None;
+            }
             let is_first = if has_effect { clock >= due[at] } else { due[at] == 0 };
             let is_affordable = self.total[at] < 2 * allowed && spent[at] * self.groups[at] <= share;
             let limit = if group.0.effect == Effect::Assets && due[at] == 0 { RESERVE } else { OVERDRAFT };
@@ -145,7 +151,7 @@ impl Sampling {
     }
 
     pub(super) fn count(&mut self, group: SampleGroup, oracle: usize, runs: u64, clock: u64) {
-        if self.takes_all {
+        if self.takes_all || self.takes_conformance {
             return;
         }
         let spent = &mut self.spent.entry(group).or_default()[oracle];

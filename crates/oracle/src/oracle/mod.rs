@@ -61,6 +61,7 @@ pub use self::{
         SAMPLED, all, breaks_authors_check, enabled, find, is_attack, is_stated, only, sample_index, sampled, traits,
     },
     slot_collision::SLOT_COLLISION,
+    token_standard::is_named_by_standard,
     traits::{Traits, UserCheck},
     uninitialized_storage::overwritten as overwritten_by_pointer,
 };

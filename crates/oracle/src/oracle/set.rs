@@ -135,6 +135,11 @@ impl OracleSet {
         self.oracles.iter().any(|(.., sampled)| sampled.is_some())
     }
 
+    /// Whether an oracle in the set checks a token standard.
+    pub fn checks_conformance(&self) -> bool {
+        self.oracles.iter().any(|(oracle, ..)| oracle.traits().checks_conformance)
+    }
+
     /// Whether an oracle in the set judges the leads of a [`FundsSearch`](crate::funds::FundsSearch).
     pub fn follows_funds(&self) -> bool {
         self.oracles.iter().any(|(oracle, ..)| oracle.traits().follows_funds)

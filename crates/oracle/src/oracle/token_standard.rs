@@ -153,6 +153,11 @@ fn rules_of(table: &CallTable, call: CallId) -> impl Iterator<Item = Rules> {
     })
 }
 
+/// Whether a standard that the ABI shows has rules for this very function.
+pub fn is_named_by_standard(table: &CallTable, call: CallId) -> bool {
+    names_function(&Vec::from_iter(rules_of(table, call)))
+}
+
 /// Whether a standard names this function explicitly, not only through a wildcard.
 fn names_function(rules: &[Rules]) -> bool {
     rules.iter().any(|rule| rule.1.wildcard().is_none())

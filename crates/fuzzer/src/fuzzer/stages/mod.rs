@@ -9,6 +9,7 @@ mod confirm_states;
 mod constructor;
 mod counters;
 mod deploy;
+mod extensions;
 mod fast_loop;
 mod first_runs;
 mod funds;
@@ -80,6 +81,7 @@ impl Stages {
             ("counters", Box::new(counters::Counters::of(cx))),
             ("batch", Box::new(batch::Batch::of(cx))),
             ("unusual-tokens", Box::new(unusual_tokens::UnusualTokens::of(cx))),
+            ("extensions", Box::new(extensions::Extensions::of(cx))),
             ("unblock", Box::new(unblock::Unblock::of(cx))),
             ("search", Box::new(search::JustMissed::new(&cx.session.tuning))),
             ("reach", Box::new(reach::Reach::default())),

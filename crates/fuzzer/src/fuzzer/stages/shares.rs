@@ -42,6 +42,8 @@ pub(super) const REACH_BRANCH: u64 = 450;
 pub(super) const UNBLOCK: u64 = 400;
 /// The most for worlds with an unusual token.
 pub(super) const UNUSUAL_TOKENS: u64 = 80;
+/// The most for the states that a token's own functions make together.
+pub(super) const EXTENSIONS: u64 = 80;
 /// The most for calls that share a transaction.
 pub(super) const BATCH: u64 = 150;
 /// Loops that drive a counter: early in a run with annotations, early without, and later.
