@@ -273,7 +273,7 @@ fn random_values_are_inputs_of_handlers_and_symbolic_tests() {
             function targetContracts() public view returns (address[] memory all) { all = new address[](1); all[0] = address(handler); }
             function invariant_avoids() public view { require(handler.c().at() != 123456); }
             function check_avoids() public { assert(vm.randomUint(0, 1e9) != 654321); } }";
-    assert_eq!(failures(project(source, tests), "T", 8_000).len(), 2);
+    assert_eq!(failures(project(source, tests), "T", 30_000).len(), 2);
 }
 
 #[test]
