@@ -110,6 +110,25 @@ fn a_quick_fix_says_that_nothing_is_deployed() {
 }
 
 #[test]
+fn a_move_that_would_not_restore_the_layout_is_not_offered() {
+    let project = Project::files(&[("foundry.toml", ""), ("src/Vault.sol", BEFORE)]);
+    commit(&project.root());
+    let vault = project.path("src/Vault.sol");
+    std::fs::write(&vault, after().replace("address public owner", "uint256 public owner")).unwrap();
+    let mut client = Client::open_folder(&project.root(), project.options());
+    client.open(&vault);
+    let found = client.diagnostics_with(&vault, "the changed layout", |shown| !shown.is_empty());
+    for diagnostic in &found {
+        let context = json!({ "diagnostics": [], "only": ["quickfix"] });
+        let params =
+            json!({ "textDocument": { "uri": uri(&vault) }, "range": diagnostic["range"], "context": context });
+        let actions = client.request("textDocument/codeAction", params).to_string();
+        assert!(actions.contains("Nothing is deployed yet") && !actions.contains("to the end"), "{actions}");
+    }
+    client.shut_down();
+}
+
+#[test]
 fn a_base_that_does_not_compile_keeps_the_finding() {
     let project = Project::files(&[("foundry.toml", ""), ("src/Vault.sol", BEFORE)]);
     commit(&project.root());

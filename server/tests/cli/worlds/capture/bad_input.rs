@@ -65,6 +65,18 @@ fn a_hundred_thousand_transactions_do_not_crowd_out_a_rare_call() {
 }
 
 #[test]
+fn a_run_that_passes_a_private_key_is_not_stored() {
+    let key = "7c19e4d0a6b3f58291cd47e0b85a36f2d9140c7be3a85f6027d1b94ce05a3f68";
+    let project = project();
+    project.write(".env", &format!("PRIVATE_KEY=0x{key}\n"));
+    let log = call("careless", 1).replace("0x00000001\"", &format!("0x00000001{key}\""));
+    assert!(log.contains(key));
+    let message = record(&project, &log, "true", &[], 2);
+    assert!(message.contains("PRIVATE_KEY") && !message.contains(key), "{message}");
+    assert!(!project.path("bellwether-recordings/run.json").exists());
+}
+
+#[test]
 fn wrong_arguments_are_named() {
     let project = project();
     for (arguments, message) in [
