@@ -11,7 +11,7 @@ use crate::{
     dap::adapter::Adapter,
     support::{files::files, poll::poll_until},
 };
-use planted::{LIMIT, NETWORK, OWNER, Planted};
+use planted::{DEPLOYER, LIMIT, NETWORK, OWNER, Planted};
 use serde_json::{Value, json};
 use std::{fs, os::unix::fs::PermissionsExt, process::Stdio};
 
@@ -192,4 +192,29 @@ fn a_generated_test_parses_a_key_from_its_file_without_forge_std() {
     assert!(written.status.success(), "{written:?}");
     let text = fs::read_to_string(project.path("test/Found.t.sol")).unwrap();
     assert!(text.contains(".parseUint(") && !text.contains(&key[2..]), "{text}");
+}
+
+#[test]
+fn only_a_key_that_is_no_secret_gets_into_a_signature_placeholder() {
+    let stores_key = |key: &str| {
+        let planted = Planted::new();
+        let source = "pragma solidity ^0.8.20; contract Safe { address public last;
+            function enter(uint8 v, bytes32 r, bytes32 s) external { last = ecrecover(0, v, r, s); } }";
+        let test = format!(
+            "pragma solidity ^0.8.20; import '../src/Safe.sol';
+            interface Keys {{ function envUint(string calldata) external returns (uint256);
+                function sign(uint256, bytes32) external returns (uint8, bytes32, bytes32); }}
+            contract SafeTest {{ Safe safe; Keys keys = Keys(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+                function setUp() public {{ safe = new Safe(); }}
+                function test_enter() public {{ (uint8 v, bytes32 r, bytes32 s) = keys.sign({key}, 0); safe.enter(v, r, s); }} }}"
+        );
+        planted.repository.write("src/Safe.sol", source);
+        planted.repository.write("test/Safe.t.sol", &test);
+        planted.run(&mut planted.command(&format!("{FUZZ} --corpus out/corpus")), 0);
+        let stored = planted.assert_clean_files(&planted.path("out/corpus"));
+        assert!(!stored.contains(&DEPLOYER[34..]));
+        stored.contains(&alloy_primitives::hex::encode("bellwether key"))
+    };
+    assert!(stores_key("7"));
+    assert!(!stores_key("keys.envUint('DEPLOYER')"));
 }

@@ -16,7 +16,7 @@ use std::{
 
 /// A test vector of BIP-39.
 const WORDS: &str = "ozone drill grab fiber curtain grace pudding thank cruise elder eight picnic";
-const DEPLOYER: &str = "0xc87f2d41b9e6a3507d1c48e2f95b06a7d3e8417c2b6f90d5a41e73c8b20d96f5";
+pub(super) const DEPLOYER: &str = "0xc87f2d41b9e6a3507d1c48e2f95b06a7d3e8417c2b6f90d5a41e73c8b20d96f5";
 const SIGNERS: [&str; 2] = [
     "0x5e1b7a93d04c62f8b3a917e5c0d84f26a7b1395ec8d20f647a3b91c5e07d28f4",
     "0x91d6c3f07a28e54b1c9f63d80b47a2e5f31c86d9407be25a8c13f69d04e7b5a2",
