@@ -196,11 +196,10 @@ impl CallRecords {
             }
             record.reverted_elsewhere |= record.reverted_at != place;
         }
-        if kind != Some(PropertyKind::Maximised) || outcome.status != Status::Success {
+        if kind != Some(PropertyKind::Maximised) {
             return false;
         }
-        let Ok(word) = <[u8; 32]>::try_from(outcome.output.as_ref()) else { return false };
-        let value = I256::from_be_bytes(word);
+        let Some(value) = optimization_value(outcome) else { return false };
         let is_better = record.best.as_ref().is_none_or(|(best, _)| value > *best);
         if is_better {
             record.best = Some((value, sequence()));
@@ -318,6 +317,14 @@ impl CallRecords {
             }
         }
     }
+}
+
+/// The number that a call of an optimization property has returned. `None` if it failed, or returned anything else.
+pub(crate) fn optimization_value(outcome: &Outcome) -> Option<I256> {
+    if outcome.status != Status::Success {
+        return None;
+    }
+    <[u8; 32]>::try_from(outcome.output.as_ref()).ok().map(I256::from_be_bytes)
 }
 
 /// The revert reason, without quotes.

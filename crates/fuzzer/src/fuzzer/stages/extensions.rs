@@ -41,8 +41,8 @@ impl Extensions {
     pub(super) fn of(cx: &Context) -> Self {
         let calls = &cx.session.harness.calls;
         let applies = cx.session.harness.kind() == HarnessKind::Contract && cx.oracles.checks_conformance();
-        let functions = calls.of_main(calls.state_changing()).iter().filter(|_| applies);
-        let (standard, own) = functions.partition(|call| is_named_by_standard(calls, **call));
+        let functions = if applies { calls.of_main(calls.state_changing()) } else { &[] };
+        let (standard, own) = functions.iter().partition(|call| is_named_by_standard(calls, **call));
         Self { standard, own, steps: 0 }
     }
 

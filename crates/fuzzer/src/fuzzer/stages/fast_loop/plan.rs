@@ -63,7 +63,10 @@ impl Plan {
         origin: &State,
         calls: &[Transaction],
     ) -> Option<PlannedCall> {
-        self.calls_left = self.calls_left.checked_sub(1).filter(|_| self.meter.read(0) <= self.max_work)?;
+        if self.calls_left == 0 || self.meter.read(0) > self.max_work {
+            return None;
+        }
+        self.calls_left -= 1;
         if let Some(transaction) = self.next.take() {
             return Some(PlannedCall { transaction, is_measured: false });
         }

@@ -1,6 +1,7 @@
 //! [`Suspects`] picks the fast calls that may have failed a check. Only a full run can tell. A function that keeps looking
 //! like that, such as one whose failure is reported, waits twice as long each time.
 
+use crate::session::call_records::optimization_value;
 use alloy_primitives::{I256, map::HashMap};
 use bellwether_evm::evm::{CHEATCODE_ADDRESS, CheckResult, Executor, FAILED_SLOT, FailureKind, Outcome, Status};
 use bellwether_world::{
@@ -32,8 +33,7 @@ impl Suspects {
     }
 
     fn is_maximum(&mut self, call: CallId, outcome: &Outcome) -> bool {
-        let word = <[u8; 32]>::try_from(outcome.output.as_ref()).ok().filter(|_| outcome.status == Status::Success);
-        let Some(value) = word.map(I256::from_be_bytes) else { return false };
+        let Some(value) = optimization_value(outcome) else { return false };
         let maximum = self.maxima.entry(call).or_insert(I256::MIN);
         std::mem::replace(maximum, value.max(*maximum)) < value
     }

@@ -66,7 +66,10 @@ impl Walk<'_, '_> {
         }
         let may_keep =
             self.cx.session.harness.calls.can_change_state(transaction.call) && !has_failure_flag(self.run.executor());
-        let Some(changes) = self.run.effect().filter(|_| may_keep) else { return ControlFlow::Continue(()) };
+        if !may_keep {
+            return ControlFlow::Continue(());
+        }
+        let Some(changes) = self.run.effect() else { return ControlFlow::Continue(()) };
 
         self.run.keep();
         if self.knowledge.functions.count_effect(transaction.call) {
@@ -79,7 +82,9 @@ impl Walk<'_, '_> {
     }
 
     fn check_invariants(&mut self) -> ControlFlow<Transaction> {
-        while let Some(invariant) = self.knowledge.invariants.next(&self.unchecked).filter(|_| self.has_budget()) {
+        while let Some(invariant) = self.knowledge.invariants.next(&self.unchecked)
+            && self.has_budget()
+        {
             self.unchecked.remove(&invariant);
             let Context { invariants, session, generator, rng, tuning, .. } = self.cx;
             if invariants.is_skipped(invariant, session, rng) {
