@@ -3,7 +3,7 @@
 
 use super::{edge::Edge, observation::SlotWrite, recorder::spread};
 
-/// The words of the map, which takes a mebibyte. Heuristic: a large harness sets a few percent of its bits.
+/// The words of the map, which takes a mebibyte. Heuristic.
 const WORDS: usize = 1 << 17;
 /// Stored words have the same size unless their lengths differ by about this many bits. Heuristic.
 const BITS_PER_SIZE: usize = 16;

@@ -27,6 +27,10 @@ sol! {
         function assume(bool condition);
         function roll(uint256 number);
         function setUp();
+        function sign(uint256 key, bytes32 digest);
+        function sign((address, uint256, uint256, uint256) wallet, bytes32 digest);
+        function signCompact(uint256 key, bytes32 digest);
+        function signCompact((address, uint256, uint256, uint256) wallet, bytes32 digest);
         function warp(uint256 timestamp);
     }
 }
@@ -45,6 +49,10 @@ pub const MULTI_BATCH_TRANSFER: [u8; 4] = Erc1155::safeBatchTransferFromCall::SE
 pub const ASSUME: [u8; 4] = Forge::assumeCall::SELECTOR;
 pub const ROLL: [u8; 4] = Forge::rollCall::SELECTOR;
 pub const SET_UP: [u8; 4] = Forge::setUpCall::SELECTOR;
+pub const SIGN: [u8; 4] = Forge::sign_0Call::SELECTOR;
+pub const SIGN_WITH_WALLET: [u8; 4] = Forge::sign_1Call::SELECTOR;
+pub const SIGN_COMPACT: [u8; 4] = Forge::signCompact_0Call::SELECTOR;
+pub const SIGN_COMPACT_WITH_WALLET: [u8; 4] = Forge::signCompact_1Call::SELECTOR;
 pub const WARP: [u8; 4] = Forge::warpCall::SELECTOR;
 
 /// `Error(string)`.

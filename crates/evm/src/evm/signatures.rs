@@ -5,8 +5,9 @@
 use super::{
     cheatcodes::keys::development_key,
     ecdsa::{ORDER, PrivateKey, Signed},
+    selectors::{SIGN, SIGN_COMPACT, SIGN_COMPACT_WITH_WALLET, SIGN_WITH_WALLET},
 };
-use alloy_primitives::{Address, B256, Selector, U256, keccak256};
+use alloy_primitives::{Address, B256, U256};
 use bellwether_source::secrets;
 use std::sync::LazyLock;
 
@@ -46,15 +47,8 @@ pub static SIGNERS: LazyLock<[Signer; 3]> = LazyLock::new(|| {
 });
 
 /// The selectors of the cheatcodes that sign with a key, each with the word of its arguments that has the key. The digest follows.
-static SIGNING_CHEATCODES: LazyLock<[([u8; 4], usize); 4]> = LazyLock::new(|| {
-    let cheatcodes = [
-        ("sign(uint256,bytes32)", 0),
-        ("signCompact(uint256,bytes32)", 0),
-        ("sign((address,uint256,uint256,uint256),bytes32)", 3),
-        ("signCompact((address,uint256,uint256,uint256),bytes32)", 3),
-    ];
-    cheatcodes.map(|(signature, word)| (Selector::from_slice(&keccak256(signature)[..4]).0, word))
-});
+const SIGNING_CHEATCODES: [([u8; 4], usize); 4] =
+    [(SIGN, 0), (SIGN_COMPACT, 0), (SIGN_WITH_WALLET, 3), (SIGN_COMPACT_WITH_WALLET, 3)];
 
 /// The placeholder index of the first of Hardhat's default accounts.
 const FIRST_DEVELOPER: u8 = 0xa0;
@@ -125,7 +119,10 @@ pub fn made_by_cheatcode(calldata: &[u8]) -> Option<(B256, U256)> {
     let (selector, arguments) = calldata.split_first_chunk::<4>()?;
     let (_, key_index) = SIGNING_CHEATCODES.iter().find(|(known, _)| known == selector)?;
     let [secret, digest] = arguments.as_chunks::<32>().0.get(*key_index..)?.first_chunk()?.map(B256::from);
-    let key = PrivateKey::new(secret.into()).filter(|_| !secrets::is_in(&secret.to_string()))?;
+    if secrets::is_in(&secret.to_string()) {
+        return None;
+    }
+    let key = PrivateKey::new(secret.into())?;
     Some((key.sign(digest).r.into(), secret.into()))
 }
 

@@ -27,4 +27,9 @@ impl CallId {
     pub const fn main(function: FunctionId) -> Self {
         Self { target: InstanceId::MAIN, function }
     }
+
+    /// A different number for each function of a call table.
+    pub fn number(self) -> u64 {
+        u64::from(self.target.0) << 32 | u64::from(self.function.0)
+    }
 }

@@ -73,7 +73,9 @@ impl FastRun<'_> {
             FastDetail::Operands => None,
         };
         instrument_control_flow(evm.inner.instruction.instruction_table_mut(), context.is_some());
-        evm.inner.ctx.chain.features.iter_mut().for_each(|features| features.begin(context.unwrap_or_default()));
+        if let Some(features) = &mut evm.inner.ctx.chain.features {
+            features.begin(context.unwrap_or_default());
+        }
         match gas {
             Some(gas) => self.executor.run_with_gas(&self.state, call, gas),
             None => self.executor.execute(&self.state, call),
@@ -92,15 +94,21 @@ impl FastRun<'_> {
 
     /// Adds the writes of the last call to the features. Returns whether one has stored a word of a new size.
     pub fn add_writes(&mut self) -> bool {
+        if !self.executor.succeeded {
+            return false;
+        }
         let hooks = &mut self.executor.evm.inner.ctx.chain;
-        let Some(features) = hooks.features.as_mut().filter(|_| self.executor.succeeded) else { return false };
+        let Some(features) = &mut hooks.features else { return false };
         let writes = hooks.recorder.kept.writes.iter().map(|index| &hooks.recorder.observation.writes[*index]);
         writes.fold(false, |is_new, write| features.add_write(write) | is_new)
     }
 
     /// The changes of the last call. `None` if it failed, or changed nothing but the time that passed before it.
     pub fn effect(&self) -> Option<Changes> {
-        let call = self.executor.call.as_ref().filter(|_| self.executor.succeeded)?;
+        if !self.executor.succeeded {
+            return None;
+        }
+        let call = self.executor.call.as_ref()?;
         let machine = &self.executor.evm.inner.ctx;
         let cheats = machine.chain.cheats.as_deref();
         let moment = cheats.map_or(call.moment, |_| cheatcodes::moment(machine));
