@@ -76,7 +76,7 @@ fn lines_are_reached_or_proved_to_be_unreachable() {
     assert!((2..20_000).contains(&executions));
     assert_eq!(unreachable, TargetState::Unreachable);
     assert_eq!(ended.targets.open(), 0);
-    assert!(!ended.lookahead_time().is_zero());
+    assert!(!ended.steering.time().is_zero());
 }
 
 #[test]
@@ -97,7 +97,7 @@ fn without_lookahead_nothing_is_proved() {
     let techniques = Techniques { lookahead: false, ..Techniques::default() };
     let ended = session(&harness, Targets::of_lines(&harness, SourceId(0), 17..=17), techniques, 5_000);
     assert_eq!(ended.targets.states(), [TargetState::Open]);
-    assert!(ended.lookahead_time().is_zero());
+    assert!(ended.steering.time().is_zero());
 }
 
 #[test]

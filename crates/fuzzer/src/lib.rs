@@ -22,19 +22,16 @@ pub mod work;
 
 pub use bellwether_rules::Explored;
 pub use bellwether_search::corpus::Share;
-pub use coverage::never_succeeded::{FurthestCall, NeverSucceeded};
-pub use coverage::survey::{
-    AlwaysReverted, BlockState, ContractSurvey, FileSurvey, FunctionSurvey, ProgramSurvey, Survey, file_surveys,
+pub use coverage::{
+    never_succeeded::{FurthestCall, NeverSucceeded},
+    survey::{
+        AlwaysReverted, BlockState, ContractSurvey, FileSurvey, FunctionSurvey, ProgramSurvey, Survey, file_surveys,
+    },
 };
 pub use event::{Event, EventSink};
-pub use fuzzer::Fuzzer;
-pub use fuzzer::dictionary_of;
+pub use fuzzer::{Fuzzer, dictionary_of};
 pub use options::{Lines, Options};
 pub use progress::{Progress, TargetReport};
-pub use session::Session;
-pub use session::callers::Callers;
-pub use session::remarks::Remark;
-pub use session::shrinks::shrunk;
-pub use session::verdicts::TestVerdict;
+pub use session::{Session, Triage, callers::Callers, remarks::Remark, shrinks::shrunk, verdicts::TestVerdict};
 pub use target::{Target, TargetState, Targets};
 pub use techniques::Techniques;

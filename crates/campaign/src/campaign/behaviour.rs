@@ -56,7 +56,7 @@ impl Campaign {
         let Some((diff, _)) = self.diff.lock().clone() else { return BTreeSet::new() };
         let sessions = self.sessions().clone();
         let mut edited = BTreeSet::new();
-        for session in sessions.values().filter(|session| !session.is_support()) {
+        for session in sessions.values().filter(|session| !session.role.is_support()) {
             let harness = &session.harness;
             let Some(contract) = diff.edited_contract(harness) else { continue };
             // The baseline of the comparison has no test to deploy such a subclass.

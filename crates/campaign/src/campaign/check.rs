@@ -4,6 +4,7 @@ use super::model::Campaign;
 use crate::pool::round::Round;
 use bellwether_diff::{Change, ChangeKind};
 use bellwether_finding::Finding;
+use bellwether_fuzzer::Triage;
 use std::{sync::Arc, time::Duration};
 
 impl Campaign {
@@ -26,7 +27,7 @@ impl Campaign {
             let changed = changes.iter().filter(|change| change.harness.key() == key);
             let changed = Vec::from_iter(changed.map(|change| &change.sequence));
             for own in session.findings().into_iter().filter(|own| own.violation == finding.violation) {
-                ways.extend(session.other_ways(&own, &changed).into_iter().map(Arc::new));
+                ways.extend(Triage::of(&session).other_ways(&own, &changed).into_iter().map(Arc::new));
                 ways.push(own);
             }
         }

@@ -15,6 +15,8 @@ use bellwether_fork::{
     budget::{self, Budget, Stop},
     panics::Activity,
 };
+use bellwether_fuzzer::session::hints::hints;
+use bellwether_fuzzer::session::remarks::remarks;
 use bellwether_fuzzer::{
     Event, EventSink, Options, Progress, Remark, Session, Survey, TargetReport,
     session::{
@@ -365,7 +367,7 @@ impl Campaign {
         let sessions: Vec<Arc<Session>> = self.sessions().values().cloned().collect();
         let scripts = self.unused_scripts.lock().clone().into_iter().chain(self.recording_gaps());
         let of_sessions =
-            sessions.iter().filter_map(|session| session.contain(Activity::Reporting, || session.remarks()));
+            sessions.iter().filter_map(|session| session.contain(Activity::Reporting, || remarks(session)));
         of_sessions.flatten().chain(scripts).chain(self.upgrade_remarks()).collect()
     }
 
@@ -377,7 +379,7 @@ impl Campaign {
     /// One hint for each function that is the only one to break an accounting rule about sums or assets.
     pub fn hints(&self) -> Vec<Remark> {
         let sessions: Vec<Arc<Session>> = self.sessions().values().cloned().collect();
-        let hints = sessions.iter().filter_map(|session| session.contain(Activity::Reporting, || session.hints()));
+        let hints = sessions.iter().filter_map(|session| session.contain(Activity::Reporting, || hints(session)));
         let mut hints = Vec::from_iter(hints.flatten());
         hints.sort_by(|one, other| (&one.file, one.line).cmp(&(&other.file, other.line)));
         hints.dedup_by(|one, other| (&one.file, one.line) == (&other.file, other.line));

@@ -2,6 +2,7 @@
 //! for a session that can replay them, and end only with their code.
 
 use bellwether_finding::{NOT_REPLAYED, RESTORE_WORLD};
+use bellwether_fuzzer::Triage;
 use bellwether_fuzzer::{
     Session,
     session::{
@@ -61,7 +62,7 @@ impl Orphans {
 
     /// Takes the findings of a session that has no successor.
     pub(super) fn add(&mut self, session: &Session, build: &Build) {
-        for earlier in session.with_undecided(&session.findings()) {
+        for earlier in Triage::of(session).with_undecided(&session.findings()) {
             self.all.push(Orphan { key: key_in(build, &earlier), earlier, folder: None, skip: None });
         }
     }
@@ -88,7 +89,7 @@ impl Orphans {
             if let Some(session) = key.as_ref().and_then(|key| sessions.get(key)) {
                 // A session loads its own folder.
                 if folder.is_none() {
-                    gone.extend(session.replay_earlier(std::slice::from_ref(earlier)));
+                    gone.extend(Triage::of(session).replay_earlier(std::slice::from_ref(earlier)));
                 }
                 return false;
             }

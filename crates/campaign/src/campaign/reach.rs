@@ -73,7 +73,7 @@ impl Campaign {
         let mut calls = 0;
         let mut reverts = 0;
         for session in &self.sessions_of(build, Callers::Fuzzer) {
-            if session.is_support() {
+            if session.role.is_support() {
                 continue;
             }
             for record in session.call_records().0.values() {

@@ -5,6 +5,7 @@ use super::{
     model::Campaign,
 };
 use bellwether_finding::Discovery;
+use bellwether_fuzzer::Triage;
 use bellwether_fuzzer::{Remark, Session};
 use bellwether_oracle::{
     oracle::{LAYOUT_CHANGE, is_recomputed},
@@ -113,7 +114,7 @@ impl Campaign {
         findings.sort_by(|one, other| (&one.id, one.most).cmp(&(&other.id, other.most)));
         findings.dedup_by(|one, other| one.id == other.id);
         for finding in findings {
-            session.publish(Arc::new(finding.clone().under(config)));
+            Triage::of(session).publish(Arc::new(finding.clone().under(config)));
         }
         self.lock_baseline().results.insert(contract_key(harness), Compared { session: key, generation, outcomes });
     }
@@ -122,7 +123,7 @@ impl Campaign {
     fn check_layout(&self, session: &Session, config: &Config) -> [Outcome; 2] {
         let harness = &session.harness;
         let elapsed = Some(session.shared.started.elapsed());
-        let discovery = Discovery { seed: session.seed, executions: session.executions(), elapsed };
+        let discovery = Discovery { seed: session.settings.seed, executions: session.executions(), elapsed };
         let checks = self.lock_baseline().checks(&harness.build, config);
         let mut versions = Outcome { findings: checks.findings(harness, config, discovery), skips: Vec::new() };
         if config.level(LAYOUT_CHANGE) == Level::Off || harness.build.source(harness.compiled().source).foreign {

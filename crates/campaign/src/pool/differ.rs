@@ -2,6 +2,7 @@
 
 use bellwether_diff::{Diff, DiffSearch, RuleSearch};
 use bellwether_finding::Finding;
+use bellwether_fuzzer::Triage;
 use bellwether_fuzzer::{Session, fuzzer::dictionary};
 use bellwether_world::{
     harness::HarnessKind,
@@ -56,7 +57,7 @@ impl Differ {
         let tests = tests.map(|test| Sequence { setup: harness.setup.clone(), transactions: vec![test] });
         let seeds =
             Vec::from_iter(examples.chain(cleared).chain(session.shared.reach().at(&diff.lines())).chain(tests));
-        let search = DiffSearch::new(diff, harness.clone(), generator, session.seed, seeds);
+        let search = DiffSearch::new(diff, harness.clone(), generator, session.settings.seed, seeds);
         Self { session, search: Search::Behaviour(Box::new(search)), cursor: 0, wanted }
     }
 
@@ -64,7 +65,7 @@ impl Differ {
     pub(crate) fn of_rules(session: Arc<Session>, diff: Arc<Diff>, wanted: Weak<()>) -> Option<Self> {
         let harness = &session.harness;
         let seeds = session.shared.reach().at(&diff.lines()).into_iter().collect();
-        let search = RuleSearch::new(diff, harness.clone(), session.seed, seeds)?;
+        let search = RuleSearch::new(diff, harness.clone(), session.settings.seed, seeds)?;
         Some(Self { session, search: Search::Rules(Box::new(search)), cursor: 0, wanted })
     }
 
@@ -78,7 +79,7 @@ impl Differ {
                 search.receive(new_entries);
                 let spent = search.run(&stop);
                 // A call that now reverts may fail a new assertion.
-                self.session.probe(&std::mem::take(&mut search.found));
+                Triage::of(&self.session).probe(&std::mem::take(&mut search.found));
                 spent
             }
             Search::Rules(search) => {
@@ -118,7 +119,7 @@ impl Differ {
     /// The rounds until its next turn, which grow while it finds nothing new.
     pub(super) fn rounds(&self) -> u64 {
         let rounds = 1 + self.staleness() / BACK_OFF;
-        if self.has_backlog() { 1 } else { rounds.min(self.session.tuning.most_rounds.max(1)) }
+        if self.has_backlog() { 1 } else { rounds.min(self.session.settings.tuning.most_rounds.max(1)) }
     }
 
     pub(super) fn is_done(&self, until_quiet: bool) -> bool {

@@ -35,7 +35,7 @@ impl Effort {
             return rounds;
         }
         let edges = source_branches(&session.harness, &session.coverage.alone());
-        if edges.known >= self.edges && !session.is_support() {
+        if edges.known >= self.edges && !session.role.is_support() {
             *self = Self { edges: edges.known, executions, rounds: rounds.min(MAX_COPIED_ROUNDS) };
         }
         let is_promising = executions < session.shared.last_discovery() + GRACE || session.targets.has_open_named();

@@ -73,7 +73,7 @@ impl Ranks {
     pub(crate) fn of(&mut self, session: &Session) -> Rank {
         match self.of_subject(&session.harness) {
             _ if session.is_outdated && session.harness.has_fixed_setup() => Rank::Support,
-            Rank::Rest if session.is_support() => Rank::Support,
+            Rank::Rest if session.role.is_support() => Rank::Support,
             rank => rank,
         }
     }

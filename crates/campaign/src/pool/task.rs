@@ -195,7 +195,10 @@ impl Task {
         let Work::Fuzz(fuzzer) = &self.work else { return false };
         let session = fuzzer.session();
         let (work, _) = fuzzer.work();
-        self.priority == Priority::FuzzRuns && session.keeps_states && session.has_searched_edit() && work < LAST_RUNS
+        self.priority == Priority::FuzzRuns
+            && session.settings.keeps_states
+            && session.has_searched_edit()
+            && work < LAST_RUNS
     }
 
     /// How many times its last slice's work the other tasks of its lane do before its next one. This grows with the time since

@@ -214,7 +214,7 @@ fn replace(membership: &Membership, task: Task, error: &InternalError) -> Option
         if !session.is_abandoned() { "its fuzzing continues" } else { "it is not fuzzed until the next build" };
     let report = format!(
         "{}; build {}, contract {name}, seed {}, {doing}; {follows}",
-        error.panic, session.harness.build.id, session.seed
+        error.panic, session.harness.build.id, session.settings.seed
     );
     membership.emit(Event::Panicked { generation: task.generation, contract: name.clone(), report });
     if session.is_abandoned() {

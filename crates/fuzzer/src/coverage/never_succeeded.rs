@@ -112,7 +112,7 @@ impl Worlds<'_> {
         let has_had_turn = self.executions() >= FIRST_TRANSACTIONS;
         let functions = harness.interface().functions.iter().filter(|_| harness.kind() != HarnessKind::Test);
         for function in functions.filter(is_open) {
-            let reverts = self.sessions().iter().map(|session| session.reverts_of(&function.signature));
+            let reverts = self.sessions().iter().map(|session| reverts_of(session, &function.signature));
             let Some(reverts) = reverts.collect::<Option<Vec<_>>>() else { continue };
             let is_sure = reverts.iter().map(|(calls, _)| calls).sum::<u64>() >= MANY_CALLS;
             let calls = self.sessions().iter().zip(reverts).filter_map(|(session, (_, call))| Some((session, call?)));
@@ -143,16 +143,14 @@ impl Worlds<'_> {
     }
 }
 
-impl Session {
-    /// The call count and furthest revert of a function of the main instance. `None` if any call succeeded, including
-    /// in the setup.
-    fn reverts_of(&self, signature: &str) -> Option<(u64, Option<Arc<FailedCall>>)> {
-        let call = CallId::main(self.harness.interface().by_signature(signature)?.id);
-        if self.harness.setup.steps().iter().any(|step| matches!(step, SetupStep::Call(it) if it.call == call)) {
-            return None;
-        }
-        let records = self.call_records();
-        let Some(record) = records.0.get(&call) else { return Some((0, None)) };
-        (record.succeeded == 0).then(|| (record.calls, record.furthest.clone()))
+/// The call count and furthest revert of a function of the main instance. `None` if any call succeeded, including
+/// in the setup.
+fn reverts_of(session: &Session, signature: &str) -> Option<(u64, Option<Arc<FailedCall>>)> {
+    let call = CallId::main(session.harness.interface().by_signature(signature)?.id);
+    if session.harness.setup.steps().iter().any(|step| matches!(step, SetupStep::Call(it) if it.call == call)) {
+        return None;
     }
+    let records = session.call_records();
+    let Some(record) = records.0.get(&call) else { return Some((0, None)) };
+    (record.succeeded == 0).then(|| (record.calls, record.furthest.clone()))
 }

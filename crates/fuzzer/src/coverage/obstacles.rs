@@ -2,7 +2,7 @@
 //! It is computed on demand, because that scans the whole corpus. `unreached.rs` renders it.
 
 use super::survey::BlockState;
-use crate::session::Session;
+use crate::{coverage::survey::state_of, session::Session};
 use bellwether_evm::{
     code::{Block, BlockId, Exit, Program, ProgramId},
     evm::{Branch, Edge},
@@ -58,57 +58,55 @@ struct Guard {
     behind: BlockId,
 }
 
-impl Session {
-    /// The nearest blocking branch in front of `blocks`, all of which are in `state`.
-    pub(super) fn obstacle(&self, id: ProgramId, blocks: &[BlockId], state: BlockState) -> Option<Obstacle> {
-        let program = self.harness.programs.get(id);
-        let states: Vec<BlockState> = program.code_blocks().map(|block| self.state_of((id, block))).collect();
-        let guard = guard(program, id, blocks, |block| states.get(block.0 as usize).copied(), state)?;
-        let (source, span) = program.range(guard.edge.pc)?;
-        let never = self.never(program, guard, (source, span));
-        let closest = match never {
-            Never::Was(condition, value) if state == BlockState::Open => {
-                self.closest(guard.edge, (source, condition), value)
-            }
-            _ => None,
-        };
-        Some(Obstacle { branch: (source, span), never, proved: state == BlockState::Unreachable, closest })
-    }
-
-    /// The uncovered outcome of a branch.
-    fn never(&self, program: &Program, guard: Guard, (source, span): SourceRange) -> Never {
-        let file = &self.harness.build.source(source).semantics;
-        if let Some(decision) = file.decision_at(span) {
-            let behind = program.block(guard.behind);
-            let result = decision.leads_to(&program.ranges_in(behind, source), program.fails(behind));
-            return match (result, decision.decider) {
-                (None, _) => Never::Taken,
-                (Some(result), Decider::Call) => Never::Ended(decision.condition, result),
-                (Some(result), _) => Never::Was(decision.condition, result),
-            };
+/// The nearest blocking branch in front of `blocks`, all of which are in `state`.
+pub(super) fn obstacle(session: &Session, id: ProgramId, blocks: &[BlockId], state: BlockState) -> Option<Obstacle> {
+    let program = session.harness.programs.get(id);
+    let states: Vec<BlockState> = program.code_blocks().map(|block| state_of(session, (id, block))).collect();
+    let guard = guard(program, id, blocks, |block| states.get(block.0 as usize).copied(), state)?;
+    let (source, span) = program.range(guard.edge.pc)?;
+    let never = never(session, program, guard, (source, span));
+    let closest = match never {
+        Never::Was(condition, value) if state == BlockState::Open => {
+            closest(session, guard.edge, (source, condition), value)
         }
-        let checks = |kind| {
-            use NodeKind::{Arithmetic, Call, Conversion, Division, Index, Pop};
-            matches!(kind, Arithmetic | Call | Conversion | Division | Index | Pop)
-        };
-        let is_checked = file.nodes.iter().any(|node| node.span == span && checks(node.kind));
-        if is_checked { Never::Succeeded } else { Never::Taken }
-    }
+        _ => None,
+    };
+    Some(Obstacle { branch: (source, span), never, proved: state == BlockState::Unreachable, closest })
+}
 
-    /// The corpus call that came closest to taking `edge`, which requires `condition` to equal `value`.
-    fn closest(&self, edge: Edge, condition: SourceRange, value: bool) -> Option<ClosestCall> {
-        let entry = self.shared.closest(edge)?;
-        let call = self.harness.call(Action::Call(&entry.transaction), entry.state.snapshot.moment());
-        let mut executor = self.harness.executor();
-        executor.execute(&entry.state.snapshot, &call);
-        let takes_other_edge = |branch: &&Branch| Edge::of(branch) == edge.other();
-        let branches = executor.observation().branches.iter().filter(takes_other_edge);
-        let branch = branches.min_by_key(|branch| branch.cost())?;
-        Some(ClosestCall {
-            call: format_call(&self.harness, &entry.transaction),
-            compared: Compared::of_branch(&self.harness, condition, branch, !value),
-        })
+/// The uncovered outcome of a branch.
+fn never(session: &Session, program: &Program, guard: Guard, (source, span): SourceRange) -> Never {
+    let file = &session.harness.build.source(source).semantics;
+    if let Some(decision) = file.decision_at(span) {
+        let behind = program.block(guard.behind);
+        let result = decision.leads_to(&program.ranges_in(behind, source), program.fails(behind));
+        return match (result, decision.decider) {
+            (None, _) => Never::Taken,
+            (Some(result), Decider::Call) => Never::Ended(decision.condition, result),
+            (Some(result), _) => Never::Was(decision.condition, result),
+        };
     }
+    let checks = |kind| {
+        use NodeKind::{Arithmetic, Call, Conversion, Division, Index, Pop};
+        matches!(kind, Arithmetic | Call | Conversion | Division | Index | Pop)
+    };
+    let is_checked = file.nodes.iter().any(|node| node.span == span && checks(node.kind));
+    if is_checked { Never::Succeeded } else { Never::Taken }
+}
+
+/// The corpus call that came closest to taking `edge`, which requires `condition` to equal `value`.
+fn closest(session: &Session, edge: Edge, condition: SourceRange, value: bool) -> Option<ClosestCall> {
+    let entry = session.shared.closest(edge)?;
+    let call = session.harness.call(Action::Call(&entry.transaction), entry.state.snapshot.moment());
+    let mut executor = session.harness.executor();
+    executor.execute(&entry.state.snapshot, &call);
+    let takes_other_edge = |branch: &&Branch| Edge::of(branch) == edge.other();
+    let branches = executor.observation().branches.iter().filter(takes_other_edge);
+    let branch = branches.min_by_key(|branch| branch.cost())?;
+    Some(ClosestCall {
+        call: format_call(&session.harness, &entry.transaction),
+        compared: Compared::of_branch(&session.harness, condition, branch, !value),
+    })
 }
 
 /// The nearest untaken edge that leads to one of `blocks`, all of which are in `state`. It starts at a block in another

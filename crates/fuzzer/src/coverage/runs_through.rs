@@ -41,8 +41,7 @@ impl Survey {
         let mut found = Vec::new();
         for session in &sessions {
             found.extend(
-                session
-                    .calls_through(&blocks)
+                calls_through(session, &blocks)
                     .into_iter()
                     .map(|(fails, sequence)| (fails, session.harness.clone(), sequence)),
             );
@@ -58,22 +57,20 @@ impl Survey {
     }
 }
 
-impl Session {
-    /// The corpus entries that enter one of these blocks, each with whether it reverts.
-    fn calls_through(&self, blocks: &BTreeSet<(ProgramId, BlockId)>) -> Vec<(bool, Sequence)> {
-        let mut executor = self.harness.executor();
-        let mut found: Vec<(bool, Sequence)> = Vec::new();
-        for shared in self.shared.shared().into_iter().take(MAX_TRIED) {
-            let Shared::Entry(entry) = shared else { continue };
-            let state = &entry.state.snapshot;
-            let outcome = executor.execute(state, &self.harness.call(Action::Call(&entry.transaction), state.moment()));
-            if executor.observation().blocks.iter().any(|visit| blocks.contains(&(visit.program, visit.block))) {
-                found.push((outcome.status != Status::Success, entry.state.sequence_with(&entry.transaction)));
-            }
-            if found.iter().filter(|(fails, _)| !fails).count() >= MAX_FOUND {
-                break;
-            }
+/// The corpus entries that enter one of these blocks, each with whether it reverts.
+fn calls_through(session: &Session, blocks: &BTreeSet<(ProgramId, BlockId)>) -> Vec<(bool, Sequence)> {
+    let mut executor = session.harness.executor();
+    let mut found: Vec<(bool, Sequence)> = Vec::new();
+    for shared in session.shared.shared().into_iter().take(MAX_TRIED) {
+        let Shared::Entry(entry) = shared else { continue };
+        let state = &entry.state.snapshot;
+        let outcome = executor.execute(state, &session.harness.call(Action::Call(&entry.transaction), state.moment()));
+        if executor.observation().blocks.iter().any(|visit| blocks.contains(&(visit.program, visit.block))) {
+            found.push((outcome.status != Status::Success, entry.state.sequence_with(&entry.transaction)));
         }
-        found
+        if found.iter().filter(|(fails, _)| !fails).count() >= MAX_FOUND {
+            break;
+        }
     }
+    found
 }

@@ -14,6 +14,7 @@ use crate::{
         call_records::{CallRecord, MANY_CALLS},
         findings::ends_in_own_contract,
         panics::skip_for_panic,
+        sessions::skipped_oracles,
         successes::{Ran, Successes},
         tallies::Tallies,
         worlds::Worlds,
@@ -237,7 +238,7 @@ impl Survey {
         let (blocks, reached) = (program.blocks.iter_mut().zip((0..).map(BlockId)), session.coverage.alone());
         for (state, block) in blocks.filter(|(state, _)| **state != BlockState::Reached) {
             // A proof of unreachability holds in all sessions.
-            match session.state_by(&reached, (id, block)) {
+            match state_by(session, &reached, (id, block)) {
                 BlockState::Open => {}
                 known => *state = known,
             }
@@ -245,78 +246,76 @@ impl Survey {
     }
 }
 
-impl Session {
-    /// The coverage state of a block.
-    pub(super) fn state_of(&self, at: At) -> BlockState {
-        self.state_by(&self.coverage.alone(), at)
-    }
+/// The coverage state of a block.
+pub(super) fn state_of(session: &Session, at: At) -> BlockState {
+    state_by(session, &session.coverage.alone(), at)
+}
 
-    fn state_by(&self, reached: &ReachedBy<'_>, (program, block): At) -> BlockState {
-        if reached.has_block(self.harness.contract, program, block) {
-            BlockState::Reached
-        } else if self.shared.unreachable().is_some_and(|blocks| blocks.contains(&(program, block))) {
-            BlockState::Unreachable
-        } else {
-            BlockState::Open
-        }
+fn state_by(session: &Session, reached: &ReachedBy<'_>, (program, block): At) -> BlockState {
+    if reached.has_block(session.harness.contract, program, block) {
+        BlockState::Reached
+    } else if session.shared.unreachable().is_some_and(|blocks| blocks.contains(&(program, block))) {
+        BlockState::Unreachable
+    } else {
+        BlockState::Open
     }
+}
 
-    /// Tries to prove the open targets and the contract's uncovered blocks unreachable.
-    pub(crate) fn prove_unreachable(&self, stop: &dyn Fn() -> bool) {
-        let programs: &Programs = &self.harness.programs;
-        let blocks = own_programs(&self.harness).into_iter();
-        let blocks = blocks.flat_map(|id| programs.get(id).code_blocks().map(move |block| (id, block)));
-        let open: Vec<At> = blocks.filter(|at| self.state_of(*at) == BlockState::Open).collect();
-        if let Some(unreachable) = self.prove(&open, stop) {
-            self.shared.set_unreachable(unreachable);
-        }
+/// Tries to prove the open targets and the contract's uncovered blocks unreachable.
+pub(crate) fn prove_unreachable(session: &Session, stop: &dyn Fn() -> bool) {
+    let programs: &Programs = &session.harness.programs;
+    let blocks = own_programs(&session.harness).into_iter();
+    let blocks = blocks.flat_map(|id| programs.get(id).code_blocks().map(move |block| (id, block)));
+    let open: Vec<At> = blocks.filter(|at| state_of(session, *at) == BlockState::Open).collect();
+    if let Some(unreachable) = session.steering.prove(&open, stop) {
+        session.shared.set_unreachable(unreachable);
     }
+}
 
-    /// The functions that were called many times and always reverted, each with its first revert.
-    fn reverting(&self) -> BTreeMap<SourceRange, AlwaysReverted> {
-        let records = self.call_records();
-        let reverted = |record: &CallRecord| self.always_reverted(record);
-        let all =
-            records.0.iter().filter_map(|(call, record)| Some((self.harness.definition(*call)?, reverted(record))));
-        let all: Vec<(SourceRange, Option<AlwaysReverted>)> = all.collect();
-        // Two contracts of the world may have the same function.
-        let others: BTreeSet<SourceRange> =
-            all.iter().filter(|(_, reverted)| reverted.is_none()).map(|(definition, _)| *definition).collect();
-        let reverting = all.into_iter().filter(|(definition, _)| !others.contains(definition));
-        reverting.filter_map(|(definition, reverted)| Some((definition, reverted?))).collect()
-    }
+/// The functions that were called many times and always reverted, each with its first revert.
+fn reverting(session: &Session) -> BTreeMap<SourceRange, AlwaysReverted> {
+    let records = session.call_records();
+    let reverted = |record: &CallRecord| always_reverted(session, record);
+    let all =
+        records.0.iter().filter_map(|(call, record)| Some((session.harness.definition(*call)?, reverted(record))));
+    let all: Vec<(SourceRange, Option<AlwaysReverted>)> = all.collect();
+    // Two contracts of the world may have the same function.
+    let others: BTreeSet<SourceRange> =
+        all.iter().filter(|(_, reverted)| reverted.is_none()).map(|(definition, _)| *definition).collect();
+    let reverting = all.into_iter().filter(|(definition, _)| !others.contains(definition));
+    reverting.filter_map(|(definition, reverted)| Some((definition, reverted?))).collect()
+}
 
-    pub fn fork_gaps(&self) -> Vec<(SourceRange, String)> {
-        let records = self.call_records();
-        let gaps = records.0.iter().filter_map(|(call, record)| Some((*call, record.fork_gap()?)));
-        gaps.filter_map(|(call, why)| Some((self.harness.definition(call)?, why))).collect()
-    }
+pub fn fork_gaps(session: &Session) -> Vec<(SourceRange, String)> {
+    let records = session.call_records();
+    let gaps = records.0.iter().filter_map(|(call, record)| Some((*call, record.fork_gap()?)));
+    gaps.filter_map(|(call, why)| Some((session.harness.definition(call)?, why))).collect()
+}
 
-    fn unjudged(&self) -> Vec<(SourceRange, Skip)> {
-        let config = self.config();
-        let records = self.call_records();
-        let skips = records.0.iter().filter_map(|(call, record)| {
-            let unjudged = record.unjudged.iter().find(|(oracle, _)| config.looks_for(oracle)).map(|(_, skip)| skip);
-            let unfollowed = if record.is_followed { None } else { record.unfollowed.as_ref() };
-            let skip = unjudged.or(record.unfinished.as_ref()).or(unfollowed)?;
-            Some((self.harness.definition(*call)?, skip.clone()))
-        });
-        skips.collect()
-    }
+fn unjudged(session: &Session) -> Vec<(SourceRange, Skip)> {
+    let config = session.config();
+    let records = session.call_records();
+    let skips = records.0.iter().filter_map(|(call, record)| {
+        let unjudged = record.unjudged.iter().find(|(oracle, _)| config.looks_for(oracle)).map(|(_, skip)| skip);
+        let unfollowed = if record.is_followed { None } else { record.unfollowed.as_ref() };
+        let skip = unjudged.or(record.unfinished.as_ref()).or(unfollowed)?;
+        Some((session.harness.definition(*call)?, skip.clone()))
+    });
+    skips.collect()
+}
 
-    fn held_standard(&self) -> Vec<SourceRange> {
-        let records = self.call_records();
-        let held = records.0.iter().filter(|(call, record)| {
-            record.held_standard && self.harness.contract_of(call.target) == Some(self.harness.contract)
-        });
-        held.filter_map(|(call, _)| self.harness.definition(*call)).collect()
-    }
+fn held_standard(session: &Session) -> Vec<SourceRange> {
+    let records = session.call_records();
+    let held = records.0.iter().filter(|(call, record)| {
+        record.held_standard && session.harness.contract_of(call.target) == Some(session.harness.contract)
+    });
+    held.filter_map(|(call, _)| session.harness.definition(*call)).collect()
+}
 
-    fn always_reverted(&self, record: &CallRecord) -> Option<AlwaysReverted> {
-        let first = self.describe_outcome(record.always_reverted(MANY_CALLS)?);
-        let at = record.reverted_at.and_then(|(program, pc)| self.harness.programs.get(program).range(pc));
-        Some(AlwaysReverted { first, at, all_there: !record.reverted_elsewhere })
-    }
+fn always_reverted(session: &Session, record: &CallRecord) -> Option<AlwaysReverted> {
+    let first = session.describe_outcome(record.always_reverted(MANY_CALLS)?);
+    let at = record.reverted_at.and_then(|(program, pc)| session.harness.programs.get(program).range(pc));
+    Some(AlwaysReverted { first, at, all_there: !record.reverted_elsewhere })
 }
 
 /// The creation and runtime programs of a contract.
@@ -360,7 +359,7 @@ impl Worlds<'_> {
         if !is_checked || findings.any(|finding| traits(finding.violation.oracle).checks_conformance) {
             return BTreeSet::new();
         }
-        self.sessions().iter().flat_map(|session| session.held_standard()).collect()
+        self.sessions().iter().flat_map(|session| held_standard(session)).collect()
     }
 
     fn failures(&self) -> Vec<(&'static str, Place)> {
@@ -384,7 +383,7 @@ impl Worlds<'_> {
     ) -> ContractSurvey {
         let harness = &self.first().harness;
         let ran = self.sessions().iter().filter(|session| session.executions() > 0);
-        let reverting: Vec<_> = ran.map(|session| session.reverting()).collect();
+        let reverting: Vec<_> = ran.map(|session| reverting(session)).collect();
         // A function that succeeds in one world does not always revert.
         let always_reverted = |definition: &SourceRange| {
             let all: Option<Vec<&AlwaysReverted>> = reverting.iter().map(|of_world| of_world.get(definition)).collect();
@@ -460,9 +459,9 @@ impl Worlds<'_> {
             is_entered,
             passed,
             set_up,
-            fork_gaps: self.sessions().iter().flat_map(|session| session.fork_gaps()).collect(),
-            unjudged: self.sessions().iter().flat_map(|session| session.unjudged()).collect(),
-            skipped_oracles: self.sessions().iter().find_map(|session| session.skipped_oracles()),
+            fork_gaps: self.sessions().iter().flat_map(|session| fork_gaps(session)).collect(),
+            unjudged: self.sessions().iter().flat_map(|session| unjudged(session)).collect(),
+            skipped_oracles: self.sessions().iter().find_map(|session| skipped_oracles(session)),
             internal_error: self.sessions().iter().find_map(|session| session.first_panic()).map(skip_for_panic),
             held_assertions,
             has_unconfirmed_states: self

@@ -5,6 +5,7 @@ use super::{
     obstacles::{ClosestCall, Never, Obstacle},
     survey::{AlwaysReverted, BlockState, ContractSurvey, FunctionSurvey, ProgramSurvey, Survey, own_programs},
 };
+use crate::coverage::obstacles::obstacle;
 use bellwether_evm::code::{BlockId, ProgramId};
 use bellwether_finding::Compared;
 use bellwether_source::compile::{Build, Decider, SourceId, SourceRange, Span};
@@ -64,7 +65,7 @@ impl ContractSurvey {
         let session = self.session.upgrade()?;
         // For a line in both programs, the runtime code wins.
         let mut own = own_programs(&session.harness).into_iter().rev();
-        own.find_map(|id| session.obstacle(id, &on_line.get(&id)?.1, state))
+        own.find_map(|id| obstacle(&session, id, &on_line.get(&id)?.1, state))
     }
 
     /// Describes the reverts of the function around a line, if all its calls reverted.

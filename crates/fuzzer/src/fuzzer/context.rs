@@ -1,193 +1,100 @@
-//! The [`Context`] is the state shared by a fuzzer's stages: the RNG, the local corpus, and facts learned about the
-//! contract. Its methods run transactions (`execute.rs`), deploy worlds, and pick inputs.
+//! The [`Context`] is the parts of one fuzzer, which its stages share. Each part owns its state. `execute.rs` takes a transaction
+//! through them.
 
-use super::{
-    cost::Cost, credit::Credit, dictionary::dictionary, enablers::Enablers, evaluations::Evaluations,
-    examples::Examples, experiments::Experiments, frontier::Frontier, invariants::Invariants, keys::KnownKeys,
-    leads::Leads, light_runs::LightRuns, sampling::Sampling, setups::Setups, successes::Successes,
-    target_calls::TargetCalls,
+use crate::{
+    fuzzer::{
+        dictionary::dictionary, facts::can_vary, feedbacks::Feedbacks, goals::Goals, judge::Judge, progress::Progress,
+        runner::CallRunner, store::Store,
+    },
+    session::Session,
 };
-use crate::session::{Session, call_records::CallRecords};
-use alloy_primitives::{Address, U256, map::HashSet};
+use alloy_primitives::Address;
 use bellwether_evm::evm::{Executor, signatures::SIGNERS, spread};
-use bellwether_oracle::oracle::OracleSet;
 use bellwether_search::{
-    corpus::{LocalCorpus, Shared, State},
-    search::{PackedSlots, Search},
+    corpus::Shared,
     tuning::{
         Tuning,
-        overrides::{self, search_rng},
+        overrides::{
+            search_rng, {self},
+        },
     },
 };
 use bellwether_world::{
     harness::{Harness, HarnessKind},
-    input::{Generator, Setup, Transaction},
-    world::{INITIAL_BALANCE, World, repair::Guards},
+    input::Generator,
+    world::{INITIAL_BALANCE, World},
 };
 use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 use std::sync::Arc;
 
-/// The setup or call that a fuzzer is running. The whole sequence is built from it only on request.
-#[expect(clippy::large_enum_variant, reason = "a box would cost an allocation for each call")]
-pub(super) enum InFlight {
-    Nothing,
-    Setup(Setup),
-    Call(Arc<State>, Transaction),
-}
-
-/// The state that the stages of one fuzzer share.
 pub(super) struct Context {
     pub(super) session: Arc<Session>,
-    pub(super) index: usize,
     pub(super) tuning: Arc<Tuning>,
-    pub(super) oracles: OracleSet,
-    pub(super) rng: ChaCha8Rng,
-    pub(super) generator: Generator,
-    /// States right after a setup, each with other arguments.
-    pub(super) roots: Vec<Arc<State>>,
-    pub(super) corpus: LocalCorpus,
-    pub(super) successes: Successes,
-    pub(super) examples: Examples,
-    pub(super) frontier: Frontier,
-    pub(super) evaluations: Evaluations,
-    pub(super) guards: Guards,
-    pub(super) enablers: Enablers,
-    pub(super) search: Search,
-    pub(super) target_calls: TargetCalls,
-    /// The version of the targets for which the distances of missed branches were measured.
-    pub(super) steered_for: Option<u64>,
-    /// Transactions since new code was last reached.
-    pub(super) stale: u64,
-    /// The transactions that have reached new code.
-    pub(super) discoveries: u64,
-    /// Transactions since the fuzzer was created; the clock for waiting objectives.
-    pub(super) clock: u64,
-    /// The words that the dispatcher compares calldata with.
-    pub(super) selectors: HashSet<U256>,
-    /// The maximum number of calls that lead to a kept state.
-    pub(super) max_depth: usize,
-    pub(super) setups: Setups,
-    pub(super) keys: KnownKeys,
-    pub(super) cost: Cost,
-    pub(super) credit: Credit,
-    pub(super) sampling: Sampling,
-    pub(super) experiments: Experiments,
-    /// Whether a fuzz test has not had its first inputs. Until then, slow unit tests wait and other fuzz tests have a gas cap.
-    pub(super) has_untried_tests: bool,
-    /// Whether other work waits for the search of a new check in this slice.
-    pub(super) puts_check_first: bool,
     /// The stages and techniques that a benchmark switched off.
     pub(super) without: Vec<String>,
-    pub(super) invariants: Invariants,
-    /// The call outcomes since the last slice.
-    pub(super) records: CallRecords,
-    pub(super) leads: Leads,
-    pub(super) light_runs: LightRuns,
-    /// The setup or call that is being run, reported if it panics.
-    pub(super) in_flight: InFlight,
+    pub(super) rng: ChaCha8Rng,
+    pub(super) generator: Generator,
+    pub(super) runner: CallRunner,
+    pub(super) judge: Judge,
+    pub(super) goals: Goals,
+    pub(super) feedbacks: Feedbacks,
+    pub(super) store: Store,
+    pub(super) progress: Progress,
 }
 
 impl Context {
     /// Creates the context of fuzzer `index` of a session.
     pub(super) fn new(session: Arc<Session>, index: usize) -> Self {
         let harness = &session.harness;
-        let mut generator = Generator::new(harness.calls.clone(), harness.senders(), accounts(harness));
-        if harness.kind() == HarnessKind::Contract {
-            generator.max_value = INITIAL_BALANCE;
-        }
-        if harness.calls.signs {
-            generator.accounts.push(SIGNERS[0].address);
-            generator.senders.extend((!harness.has_fixed_setup()).then_some(SIGNERS[0].address));
-        }
-        if session.techniques.dictionary {
-            generator.dictionary = dictionary(&session);
-        }
         let is_test = harness.kind() != HarnessKind::Contract && harness.has_fixed_setup();
-        let has_fuzz_tests = harness.calls.rules().properties.iter().any(|property| property.kind.is_drawn());
-        let tuning = if is_test { Arc::new(session.tuning.of_tests()) } else { session.tuning.clone() };
-        let max_depth = harness.calls.rules().max_calls.map_or(tuning.max_depth, |calls| calls.min(tuning.max_depth));
-        let mut experiments = Experiments::default();
-        experiments.join(&session);
+        let tuning =
+            if is_test { Arc::new(session.settings.tuning.of_tests()) } else { session.settings.tuning.clone() };
         Self {
-            experiments,
-            has_untried_tests: has_fuzz_tests,
-            cost: Cost::of(harness.kind()),
-            credit: Credit::default(),
-            sampling: Sampling::default(),
-            puts_check_first: false,
             without: overrides::without(),
-            tuning,
-            oracles: session.oracles(),
             // Fuzzers of one session, and sessions of one campaign, draw different numbers.
-            rng: search_rng(session.seed ^ seed_salt(index, harness)),
-            generator,
-            roots: Vec::new(),
-            corpus: LocalCorpus::new(session.tuning.clone()),
-            successes: Successes::default(),
-            examples: Examples::default(),
-            frontier: Frontier::new(&session),
-            evaluations: Evaluations::default(),
-            guards: Guards::default(),
-            enablers: Enablers::default(),
-            search: Search::new(
-                session.techniques.search(),
-                packed(harness),
-                session.tuning.clone(),
-                session.meter.clone(),
-            ),
-            target_calls: TargetCalls::of(&session.targets),
-            steered_for: None,
-            stale: 0,
-            discoveries: 0,
-            clock: 0,
-            selectors: selectors(harness),
-            max_depth,
-            setups: Setups::default(),
-            keys: KnownKeys::default(),
-            invariants: Invariants::default(),
-            records: CallRecords::default(),
-            leads: Leads::default(),
-            light_runs: LightRuns::default(),
-            in_flight: InFlight::Nothing,
+            rng: search_rng(session.settings.seed ^ seed_salt(index, harness)),
+            generator: generator(&session),
+            runner: CallRunner::new(harness),
+            judge: Judge::new(&session),
+            goals: Goals::new(&session),
+            feedbacks: Feedbacks::default(),
+            store: Store::new(&session, tuning.clone(), index),
+            progress: Progress::default(),
+            tuning,
             session,
-            index,
         }
     }
 
     /// Continues in the session of the next build, which runs the same code.
     pub(super) fn migrate_to(&mut self, session: Arc<Session>) {
-        self.oracles = session.oracles().in_place_of(&mut self.oracles);
         self.generator.calls = session.harness.calls.clone();
-        self.search.set_packed(packed(&session.harness));
-        self.experiments.join(&session);
+        self.judge.migrate_to(&session);
+        self.goals.migrate_to(&session.harness);
         self.session = session;
     }
 
     /// Resets the executor and temporary flags after an interrupted step.
     pub(super) fn recover(&mut self, executor: &mut Executor) {
         *executor = self.session.harness.executor();
-        executor.set_instruments(self.oracles.instruments());
-        (self.cost.is_uncapped, self.sampling.takes_all, self.oracles.may_search) = (false, false, true);
-        self.sampling.takes_conformance = false;
-        self.light_runs.are_allowed = false;
+        executor.set_instruments(self.judge.oracles.instruments());
+        self.runner.cost.is_uncapped = false;
+        self.judge.oracles.may_search = true;
     }
 
-    /// Adds the entries and states that other fuzzers of the session shared since `cursor`, and advances that.
-    pub(super) fn poll_shared(&mut self, cursor: &mut u64) {
-        let (poll, next) = self.session.shared.poll(self.index, *cursor);
-        *cursor = next;
-        for shared in poll {
+    /// Adds the entries and states that other fuzzers of the session have shared.
+    pub(super) fn poll_shared(&mut self) {
+        for shared in self.store.poll(&self.session) {
             match shared {
-                Shared::Entry(entry) if !self.can_vary(&entry.transaction) => {}
+                Shared::Entry(entry) if !can_vary(&self.generator.calls, &entry.transaction) => {}
                 Shared::Entry(entry) => {
-                    self.queue_objectives(&entry);
-                    self.corpus.keep(entry);
+                    self.goals.queue_objectives(&self.session, &entry);
+                    self.store.corpus.keep(entry);
                 }
                 Shared::State(state) => {
                     let rng = &mut self.rng;
-                    self.examples.add(&state, &self.generator.calls, rng);
-                    self.corpus.keep_state(state, |count| rng.random_range(0..count));
+                    self.feedbacks.examples.add(&state, &self.generator.calls, rng);
+                    self.store.corpus.keep_state(state, |count| rng.random_range(0..count));
                 }
             }
         }
@@ -199,17 +106,33 @@ impl Context {
 
     /// Drops entries and states that the session has evicted.
     pub(super) fn follow_evictions(&mut self) {
-        if self.corpus.evictions != self.session.shared.evictions() {
-            self.corpus.evictions = self.session.shared.evictions();
+        let evictions = self.session.shared.evictions();
+        if self.store.corpus.evictions != evictions {
+            self.store.corpus.evictions = evictions;
             let kept = self.session.shared.kept();
-            self.corpus.retain(&kept);
-            self.examples.retain(&kept);
-            self.frontier.retain(&kept);
-            self.evaluations.retain(&kept);
-            self.search.retain(&kept, &self.session.meter);
-            self.leads.clear();
+            self.store.corpus.retain(&kept);
+            self.feedbacks.retain(&kept);
+            self.goals.retain(&self.session, &kept);
         }
     }
+}
+
+fn generator(session: &Session) -> Generator {
+    let harness = &session.harness;
+    let mut generator = Generator::new(harness.calls.clone(), harness.senders(), accounts(harness));
+    if harness.kind() == HarnessKind::Contract {
+        generator.max_value = INITIAL_BALANCE;
+    }
+    if harness.calls.signs {
+        generator.accounts.push(SIGNERS[0].address);
+        if !harness.has_fixed_setup() {
+            generator.senders.push(SIGNERS[0].address);
+        }
+    }
+    if session.settings.techniques.dictionary {
+        generator.dictionary = dictionary(session);
+    }
+    generator
 }
 
 /// The EOAs that address arguments are drawn from.
@@ -219,30 +142,6 @@ fn accounts(harness: &Harness) -> Vec<Address> {
         None if harness.recorded().is_some() => harness.senders(),
         None => World::senders(),
     }
-}
-
-/// The selectors of all functions, as words.
-fn selectors(harness: &Harness) -> HashSet<U256> {
-    let functions = harness.calls.instances().iter().flat_map(|instance| &instance.interface.functions);
-    let selectors = functions.filter_map(|function| function.selector);
-    selectors.map(|selector| U256::from(u32::from_be_bytes(selector))).collect()
-}
-
-/// The slots that hold several variables, with the offset and size in bits of each.
-fn packed(harness: &Harness) -> PackedSlots {
-    let mut packed: PackedSlots = PackedSlots::default();
-    for instance in harness.calls.instances() {
-        let Some(layout) = &instance.layout else { continue };
-        for variable in &layout.storage {
-            let size = layout.types.get(&variable.storage_type).and_then(|ty| ty.number_of_bytes.parse::<usize>().ok());
-            if let (Ok(slot), Some(bytes)) = (variable.slot.parse::<U256>(), size)
-                && bytes < 32
-            {
-                packed.entry((instance.address, slot)).or_default().push((8 * variable.offset as usize, 8 * bytes));
-            }
-        }
-    }
-    packed
 }
 
 /// A salt for the seed, distinct for each fuzzer of each contract.

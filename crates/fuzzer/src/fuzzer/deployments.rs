@@ -3,11 +3,14 @@
 use crate::{
     fuzzer::{
         budget::TransactionBudget,
-        context::{Context, InFlight},
-        cost::gas_of,
+        context::Context,
+        created::know_created,
         failed_deployment::{FailedDeployment, FailedDeployments},
+        runner::{InFlight, cost::gas_of},
+        setup_variants::{has_choice, inferred_steps, lacks_initializer, setup_variant},
+        small_numbers::deploy_with_small_numbers,
     },
-    session::rejections::account_of,
+    session::{Triage, rejections::account_of},
     work::Meter,
 };
 use alloy_primitives::{Address, Bytes, U256};
@@ -15,7 +18,7 @@ use bellwether_evm::evm::{Call, CallTarget, DRAWN_CONSTRUCTOR_GAS, Executor, Out
 use bellwether_search::corpus::State;
 use bellwether_world::{
     harness::{ExecutedStep, HarnessKind},
-    input::{Deployment, Generator, Instance, InstanceId, Sequence, Setup, SetupStep},
+    input::{Deployment, Generator, InstanceId, Sequence, Setup, SetupStep},
     world::{World, replace_codeless},
 };
 use rand::{RngExt, seq::IteratorRandom};
@@ -63,254 +66,231 @@ fn learn_keys(generator: &mut Generator, step: &ExecutedStep<'_>) {
     }
 }
 
-impl Context {
-    /// Tries constructor arguments until the contract is deployed.
-    pub(super) fn first_deployments(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        self.try_deployments(executor, budget);
-        self.deploy_with_small_numbers(executor, budget);
-    }
+/// Tries constructor arguments until the contract is deployed.
+pub(super) fn first_deployments(cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+    try_deployments(cx, executor, budget);
+    deploy_with_small_numbers(cx, executor, budget);
+}
 
-    fn try_deployments(&mut self, executor: &mut Executor, budget: &TransactionBudget<'_>) {
-        let mut failures = FailedDeployments::default();
-        let attempts = if self.has_choice() { MAX_DEPLOYMENTS } else { 1 };
-        for attempt in 0..attempts {
-            if budget.is_stopped() || self.setups.gas > MAX_DEPLOYMENT_GAS {
-                break;
-            }
-            if attempt == PATIENT_DEPLOYMENTS && self.roots.is_empty() {
-                // Perhaps one of the addresses has to be a contract, such as an implementation that a stub returns.
-                self.know_instances();
-                // A contract without dependencies has had only random arguments so far.
-                let planned = self.session.harness.setup.clone();
-                if planned.steps().len() == 1
-                    && let (_, Some(snapshot)) = self.try_setup(executor, &planned)
-                {
-                    self.keep_root(Arc::new(State::root(snapshot, planned, &self.session.meter)));
-                }
-            }
-            // If the dependencies cannot be deployed, the main instance may work without them.
-            let alone = attempt >= PATIENT_DEPLOYMENTS && attempt % 2 == 1 && self.roots.is_empty();
-            match self.deploy(executor, alone) {
-                Ok(()) if self.roots.len() >= self.tuning.roots => return,
-                Ok(()) => {}
-                Err(failure) => failure.into_iter().for_each(|failure| failures.add(failure)),
-            }
-            // One deployment is enough to start; others are tried later.
-            let is_enough = attempt >= EAGER_DEPLOYMENTS || self.setups.steps >= EAGER_STEPS;
-            if is_enough && !self.roots.is_empty() {
-                return;
+fn try_deployments(cx: &mut Context, executor: &mut Executor, budget: &TransactionBudget<'_>) {
+    let mut failures = FailedDeployments::default();
+    let attempts = if has_choice(&cx.session.harness) { MAX_DEPLOYMENTS } else { 1 };
+    for attempt in 0..attempts {
+        if budget.is_stopped() || cx.store.setups.gas > MAX_DEPLOYMENT_GAS {
+            break;
+        }
+        if attempt == PATIENT_DEPLOYMENTS && cx.store.roots.is_empty() {
+            // Perhaps one of the addresses has to be a contract, such as an implementation that a stub returns.
+            know_instances(&mut cx.generator);
+            // A contract without dependencies has had only random arguments so far.
+            let planned = cx.session.harness.setup.clone();
+            if planned.steps().len() == 1
+                && let (_, Some(snapshot)) = try_setup(cx, executor, &planned)
+            {
+                keep_root(cx, Arc::new(State::root(snapshot, planned, &cx.session.meter)));
             }
         }
-        if self.roots.is_empty() && !budget.is_stopped() {
-            let harness = &self.session.harness;
-            self.session.give_up(harness.world.setup_failure.clone().unwrap_or_else(|| failures.explain(harness)));
+        // If the dependencies cannot be deployed, the main instance may work without them.
+        let alone = attempt >= PATIENT_DEPLOYMENTS && attempt % 2 == 1 && cx.store.roots.is_empty();
+        match deploy(cx, executor, alone) {
+            Ok(()) if cx.store.roots.len() >= cx.tuning.roots => return,
+            Ok(()) => {}
+            Err(failure) => failure.into_iter().for_each(|failure| failures.add(failure)),
+        }
+        // One deployment is enough to start; others are tried later.
+        let is_enough = attempt >= EAGER_DEPLOYMENTS || cx.store.setups.steps >= EAGER_STEPS;
+        if is_enough && !cx.store.roots.is_empty() {
+            return;
         }
     }
+    if cx.store.roots.is_empty() && !budget.is_stopped() {
+        let harness = &cx.session.harness;
+        cx.session.give_up(harness.world.setup_failure.clone().unwrap_or_else(|| failures.explain(harness)));
+    }
+}
 
-    /// Whether two setups can differ.
-    pub(super) fn has_choice(&self) -> bool {
-        let harness = &self.session.harness;
-        if harness.has_fixed_setup() || harness.proxied().is_some() {
-            return false;
-        }
-        let has_choice = |instance: &Instance| {
-            let constructor = &instance.interface.constructor;
-            !constructor.inputs.is_empty() || constructor.is_payable()
-        };
-        let found = harness.setup.steps().len() - harness.configured_calls;
-        let calls = harness.setup.steps()[..found].iter().any(|step| matches!(step, SetupStep::Call(_)));
-        calls || harness.calls.signs || harness.calls.instances().iter().any(has_choice)
+/// Tries one setup with new arguments, of the main instance `alone` or of all instances. If the main instance's
+/// constructor fails, the error describes that deployment.
+pub(super) fn deploy(
+    cx: &mut Context,
+    executor: &mut Executor,
+    alone: bool,
+) -> Result<(), Option<Box<FailedDeployment>>> {
+    let mut setup = draw_setup(cx, alone);
+    let harness = &cx.session.harness;
+    if harness.calls.signs
+        && !harness.has_fixed_setup()
+        && harness.proxied().is_none()
+        && !cx.store.roots.is_empty()
+        && (cx.store.roots.len() == 1 || cx.rng.random_ratio(1, 3))
+    {
+        let base = if cx.store.roots.len() == 1 || cx.rng.random() { &cx.store.roots[0].setup } else { &setup };
+        setup = base.with_signers(World::owner(), &World::senders()).unwrap_or(setup);
+    }
+    let (outcome, snapshot) = try_setup(cx, executor, &setup);
+    cx.store.setups.gas = cx.store.setups.gas.saturating_add(outcome.gas);
+    let Some(snapshot) = snapshot else {
+        let harness = &cx.session.harness;
+        let creates_main =
+            |call: &Call| matches!(call.target, CallTarget::Create(at, _) if at == harness.calls.main().address);
+        let is_main = executor.last_call().is_some_and(creates_main);
+        let refused = setup.main().filter(|_| is_main);
+        return Err(refused.map(|main| Box::new(FailedDeployment::new(harness, main.clone(), &outcome, executor))));
+    };
+    let is_impossible = !cx.store.roots.is_empty() && lacks_initializer(&cx.session.harness, &setup);
+    let planned = &cx.session.harness.setup;
+    let is_ordinary = setup == *planned
+        || cx.session.harness.world.seeds.is_empty()
+        || planned.with_signers(World::owner(), &World::senders()).as_ref() == Some(&setup);
+    let oddities = usize::from(!is_ordinary);
+    keep_root(cx, Arc::new(State { is_impossible, oddities, ..State::root(snapshot, setup, &cx.session.meter) }));
+    Ok(())
+}
+
+/// Keeps the state after a setup as a root.
+pub(super) fn keep_root(cx: &mut Context, root: Arc<State>) {
+    know_created(cx, &root.snapshot);
+    know_instances(&mut cx.generator);
+    cx.store.add_root(&cx.session.harness, root, &mut cx.rng);
+}
+
+/// Keeps the root of a changed setup in which a function has got further.
+pub(super) fn keep_repaired(cx: &mut Context, root: Arc<State>) {
+    keep_root(cx, root.clone());
+    cx.store.setups.repaired = Some(root);
+}
+
+/// A mutation of the planned setup: new arguments for the main instance half of the time, and for some other steps.
+/// With `alone`, only the main instance is deployed.
+fn draw_setup(cx: &mut Context, alone: bool) -> Setup {
+    let harness = cx.session.harness.clone();
+    let planned = &harness.setup;
+    if harness.has_fixed_setup() || harness.proxied().is_some() {
+        return planned.clone();
     }
 
-    /// Tries one setup with new arguments, of the main instance `alone` or of all instances. If the main instance's
-    /// constructor fails, the error describes that deployment.
-    pub(super) fn deploy(&mut self, executor: &mut Executor, alone: bool) -> Result<(), Option<Box<FailedDeployment>>> {
-        let mut setup = self.draw_setup(alone);
-        let harness = &self.session.harness;
-        if harness.calls.signs
-            && !harness.has_fixed_setup()
-            && harness.proxied().is_none()
-            && !self.roots.is_empty()
-            && (self.roots.len() == 1 || self.rng.random_ratio(1, 3))
-        {
-            let base = if self.roots.len() == 1 || self.rng.random() { &self.roots[0].setup } else { &setup };
-            setup = base.with_signers(World::owner(), &World::senders()).unwrap_or(setup);
-        }
-        let (outcome, snapshot) = self.try_setup(executor, &setup);
-        self.setups.gas = self.setups.gas.saturating_add(outcome.gas);
-        let Some(snapshot) = snapshot else {
-            let harness = &self.session.harness;
-            let creates_main =
-                |call: &Call| matches!(call.target, CallTarget::Create(at, _) if at == harness.calls.main().address);
-            let is_main = executor.last_call().is_some_and(creates_main);
-            let refused = setup.main().filter(|_| is_main);
-            return Err(refused.map(|main| Box::new(FailedDeployment::new(harness, main.clone(), &outcome, executor))));
-        };
-        let is_impossible = !self.roots.is_empty() && self.lacks_initializer(&setup);
-        let planned = &self.session.harness.setup;
-        let is_ordinary = setup == *planned
-            || self.session.harness.world.seeds.is_empty()
-            || planned.with_signers(World::owner(), &World::senders()).as_ref() == Some(&setup);
-        let oddities = usize::from(!is_ordinary);
-        self.keep_root(Arc::new(State {
-            is_impossible,
-            oddities,
-            ..State::root(snapshot, setup, &self.session.meter)
-        }));
-        Ok(())
+    if cx.store.roots.len() > 1
+        && cx.rng.random()
+        && let Some(step) = (0..inferred_steps(&cx.session.harness, planned)).choose(&mut cx.rng)
+        && let Some(variant) = setup_variant(cx, planned, step)
+    {
+        return variant;
     }
+    if planned.main().is_some() && (alone || planned.steps().len() == 1) {
+        let main = cx.generator.deployment(&mut cx.rng);
+        let sender = planned.main().map_or_else(World::owner, |main| main.sender);
+        return Setup::of(Deployment { sender, ..main });
+    }
+    if cx.store.roots.is_empty() && cx.store.setups.gas == 0 {
+        return planned.clone();
+    }
+    // The setup's calls may hide bugs of the unconfigured state.
+    let is_bare = planned.main().is_some() && cx.rng.random_range(0..8_u32) == 0;
+    let (found, configured) = planned.steps().split_at(planned.steps().len() - harness.configured_calls);
+    let kept = found.iter().filter(|step| !is_bare || matches!(step, SetupStep::Deploy(_)));
+    let deployments = planned.deployments().count();
+    let shares = [deployments, found.len().saturating_sub(deployments)].map(|steps| (steps / VARIED) as u32);
+    let mut steps: Vec<SetupStep> = kept.map(|step| vary(cx, step, shares)).collect();
+    steps.extend_from_slice(configured);
+    Setup::new(steps).expect("the main instance is deployed once")
+}
 
-    /// Keeps the state after a setup as a root. If the roots are full, it replaces a random one.
-    pub(super) fn keep_root(&mut self, root: Arc<State>) {
-        self.know_created(&root.snapshot);
-        self.know_instances();
-        if self.roots.len() < self.tuning.roots {
-            self.roots.push(root);
-        } else {
-            let at = self.rng.random_range(0..self.tuning.roots);
-            // The first root is the planned world, which stays if it is known to work.
-            if at > 0 || self.session.harness.world.seeds.is_empty() {
-                self.roots[at] = root;
+/// Mutates a setup step with a probability of at most one in `deployments` or `calls`, or one in two for the main
+/// instance.
+fn vary(cx: &mut Context, step: &SetupStep, [deployments, calls]: [u32; 2]) -> SetupStep {
+    match step {
+        SetupStep::Deploy(deployment) => {
+            let share = if deployment.instance == InstanceId::MAIN { 2 } else { deployments.max(8) };
+            if cx.rng.random_range(0..share) > 0_u32 {
+                return step.clone();
             }
+            let drawn = cx.generator.deployment_of(&mut cx.rng, deployment.instance);
+            SetupStep::Deploy(Deployment { sender: deployment.sender, ..drawn })
+        }
+        SetupStep::Call(transaction) => {
+            let mut transaction = transaction.clone();
+            if cx.rng.random_range(0..calls.max(4)) == 0 {
+                cx.generator.mutate_transaction(&mut cx.rng, &mut transaction);
+                replace_codeless(&mut transaction, &cx.generator.calls);
+            }
+            SetupStep::Call(transaction)
         }
     }
+}
 
-    /// Keeps the root of a changed setup in which a function has got further.
-    pub(super) fn keep_repaired(&mut self, root: Arc<State>) {
-        self.keep_root(root.clone());
-        self.setups.repaired = Some(root);
+/// Runs a setup with random or solved arguments. After the first successful setup, constructor gas is capped near
+/// the cost of that setup's most expensive step.
+pub(super) fn try_setup(cx: &mut Context, executor: &mut Executor, setup: &Setup) -> (Outcome, Option<Snapshot>) {
+    let is_drawn = !cx.store.roots.is_empty() && !cx.session.harness.has_fixed_setup();
+    executor.limit_constructors(is_drawn.then_some(DRAWN_CONSTRUCTOR_GAS + cx.runner.cost.largest_step));
+    let ended = set_up(cx, executor, setup);
+    executor.limit_constructors(None);
+    ended
+}
+
+/// Runs a setup, adds its coverage and confirms its violations. The prefix that it shares with the first setup is
+/// not rerun.
+pub(super) fn set_up(cx: &mut Context, executor: &mut Executor, setup: &Setup) -> (Outcome, Option<Snapshot>) {
+    cx.runner.in_flight = InFlight::Setup(setup.clone());
+    let session = cx.session.clone();
+    if !session.harness.calls.allows_setup(setup) {
+        return (Outcome::failed(Status::Refused, Bytes::new(), 0), None);
     }
-
-    /// A mutation of the planned setup: new arguments for the main instance half of the time, and for some other steps.
-    /// With `alone`, only the main instance is deployed.
-    fn draw_setup(&mut self, alone: bool) -> Setup {
-        let harness = self.session.harness.clone();
-        let planned = &harness.setup;
-        if harness.has_fixed_setup() || harness.proxied().is_some() {
-            return planned.clone();
+    let mut first = mem::take(&mut cx.store.setups.first);
+    let is_first = cx.store.roots.is_empty() && session.harness.kind() == HarnessKind::Contract;
+    executor.keep_preimages(is_first && session.settings.techniques.dictionary);
+    // The calls of a `setUp()` show the accounts that it pranks as.
+    executor.set_detailed(is_first && session.harness.suite().is_some());
+    let ended = session.harness.set_up_from(executor, setup, &mut first, |step| {
+        let observation = step.executor.observation();
+        let path = observation.path;
+        let function = setup.steps()[setup.steps().len() - 1 - step.left].call_id();
+        session.cover(observation);
+        cx.feedbacks.credit.add_code(&session, function, observation);
+        if session.harness.observed_in().is_none() && session.harness.kind() != HarnessKind::Test {
+            cx.feedbacks.credit.add(&session, step.executor, None, step.outcome);
+        } else if step.outcome.status == Status::Success {
+            session.credit_test_setup(step.executor);
         }
-
-        if self.roots.len() > 1
-            && self.rng.random()
-            && let Some(step) = (0..self.inferred_steps(planned)).choose(&mut self.rng)
-            && let Some(variant) = self.setup_variant(planned, step)
-        {
-            return variant;
+        if is_first && step.outcome.status == Status::Success {
+            learn_keys(&mut cx.generator, step);
+            if session.harness.suite().is_some() {
+                let pranked = observation.calls.nodes().iter().filter(|node| node.depth > 0);
+                pranked.for_each(|node| cx.generator.know_sender(node.caller, step.after));
+            }
+            cx.feedbacks.guards.setup.add(function, observation);
         }
-        if planned.main().is_some() && (alone || planned.steps().len() == 1) {
-            let main = self.generator.deployment(&mut self.rng);
-            let sender = planned.main().map_or_else(World::owner, |main| main.sender);
-            return Setup::of(Deployment { sender, ..main });
+        cx.store.setups.steps += 1;
+        cx.runner.cost.total += gas_of(step.outcome, observation);
+        if cx.store.roots.is_empty() && step.outcome.status == Status::Success {
+            cx.runner.cost.largest_step = cx.runner.cost.largest_step.max(step.outcome.gas);
         }
-        if self.roots.is_empty() && self.setups.gas == 0 {
-            return planned.clone();
+        // A finding must occur in the last step of its sequence.
+        let is_judged = step.left == 0 && session.harness.test_steps(setup).is_empty();
+        let judged = if is_judged { cx.judge.oracles.judge(step.executor, step.outcome) } else { Vec::new() };
+        for violation in judged {
+            let sequence = || Sequence { setup: setup.clone(), transactions: Vec::new() };
+            let confirm = || {
+                Triage::of(&session)
+                    .confirm_if_claimed(&mut cx.judge.oracles, &sequence(), None, violation)
+                    .unwrap_or(false)
+            };
+            let meter = Meter::start();
+            let is_new = Triage::of(&session).claim(violation, None, true, || path, confirm);
+            cx.judge.experiments.charge(&session, account_of(violation.oracle), meter.read(0), is_new);
         }
-        // The setup's calls may hide bugs of the unconfigured state.
-        let is_bare = planned.main().is_some() && self.rng.random_range(0..8_u32) == 0;
-        let (found, configured) = planned.steps().split_at(planned.steps().len() - harness.configured_calls);
-        let kept = found.iter().filter(|step| !is_bare || matches!(step, SetupStep::Deploy(_)));
-        let deployments = planned.deployments().count();
-        let shares = [deployments, found.len().saturating_sub(deployments)].map(|steps| (steps / VARIED) as u32);
-        let mut steps: Vec<SetupStep> = kept.map(|step| self.vary(step, shares)).collect();
-        steps.extend_from_slice(configured);
-        Setup::new(steps).expect("the main instance is deployed once")
-    }
+    });
+    executor.keep_preimages(false);
+    executor.set_detailed(false);
+    cx.store.setups.first = first;
+    ended
+}
 
-    /// Mutates a setup step with a probability of at most one in `deployments` or `calls`, or one in two for the main
-    /// instance.
-    fn vary(&mut self, step: &SetupStep, [deployments, calls]: [u32; 2]) -> SetupStep {
-        match step {
-            SetupStep::Deploy(deployment) => {
-                let share = if deployment.instance == InstanceId::MAIN { 2 } else { deployments.max(8) };
-                if self.rng.random_range(0..share) > 0_u32 {
-                    return step.clone();
-                }
-                let drawn = self.generator.deployment_of(&mut self.rng, deployment.instance);
-                SetupStep::Deploy(Deployment { sender: deployment.sender, ..drawn })
-            }
-            SetupStep::Call(transaction) => {
-                let mut transaction = transaction.clone();
-                if self.rng.random_range(0..calls.max(4)) == 0 {
-                    self.generator.mutate_transaction(&mut self.rng, &mut transaction);
-                    replace_codeless(&mut transaction, &self.generator.calls);
-                }
-                SetupStep::Call(transaction)
-            }
-        }
-    }
-
-    /// Runs a setup with random or solved arguments. After the first successful setup, constructor gas is capped near
-    /// the cost of that setup's most expensive step.
-    pub(super) fn try_setup(&mut self, executor: &mut Executor, setup: &Setup) -> (Outcome, Option<Snapshot>) {
-        let is_drawn = !self.roots.is_empty() && !self.session.harness.has_fixed_setup();
-        executor.limit_constructors(is_drawn.then_some(DRAWN_CONSTRUCTOR_GAS + self.cost.largest_step));
-        let ended = self.set_up(executor, setup);
-        executor.limit_constructors(None);
-        ended
-    }
-
-    /// Runs a setup, adds its coverage and confirms its violations. The prefix that it shares with the first setup is
-    /// not rerun.
-    pub(super) fn set_up(&mut self, executor: &mut Executor, setup: &Setup) -> (Outcome, Option<Snapshot>) {
-        self.in_flight = InFlight::Setup(setup.clone());
-        let session = self.session.clone();
-        if !session.harness.calls.allows_setup(setup) {
-            return (Outcome::failed(Status::Refused, Bytes::new(), 0), None);
-        }
-        let mut first = mem::take(&mut self.setups.first);
-        let is_first = self.roots.is_empty() && session.harness.kind() == HarnessKind::Contract;
-        executor.keep_preimages(is_first && session.techniques.dictionary);
-        // The calls of a `setUp()` show the accounts that it pranks as.
-        executor.set_detailed(is_first && session.harness.suite().is_some());
-        let ended = session.harness.set_up_from(executor, setup, &mut first, |step| {
-            let observation = step.executor.observation();
-            let path = observation.path;
-            let function = setup.steps()[setup.steps().len() - 1 - step.left].call_id();
-            session.cover(observation);
-            self.credit.add_code(&session, function, observation);
-            if session.harness.observed_in().is_none() && session.harness.kind() != HarnessKind::Test {
-                self.credit.add(&session, step.executor, None, step.outcome);
-            } else if step.outcome.status == Status::Success {
-                session.credit_test_setup(step.executor);
-            }
-            if is_first && step.outcome.status == Status::Success {
-                learn_keys(&mut self.generator, step);
-                if session.harness.suite().is_some() {
-                    let pranked = observation.calls.nodes().iter().filter(|node| node.depth > 0);
-                    pranked.for_each(|node| self.generator.know_sender(node.caller, step.after));
-                }
-                self.guards.setup.add(function, observation);
-            }
-            self.setups.steps += 1;
-            self.cost.total += gas_of(step.outcome, observation);
-            if self.roots.is_empty() && step.outcome.status == Status::Success {
-                self.cost.largest_step = self.cost.largest_step.max(step.outcome.gas);
-            }
-            // A finding must occur in the last step of its sequence.
-            let is_judged = step.left == 0 && session.harness.test_steps(setup).is_empty();
-            let judged = if is_judged { self.oracles.judge(step.executor, step.outcome) } else { Vec::new() };
-            for violation in judged {
-                let sequence = || Sequence { setup: setup.clone(), transactions: Vec::new() };
-                let confirm =
-                    || session.confirm_if_claimed(&mut self.oracles, &sequence(), None, violation).unwrap_or(false);
-                let meter = Meter::start();
-                let is_new = session.claim(violation, None, true, || path, confirm);
-                self.experiments.charge(&session, account_of(violation.oracle), meter.read(0), is_new);
-            }
-        });
-        executor.keep_preimages(false);
-        executor.set_detailed(false);
-        self.setups.first = first;
-        ended
-    }
-
-    /// Adds the deployed instances to the candidates for address arguments.
-    pub(super) fn know_instances(&mut self) {
-        let calls = &self.session.harness.calls;
-        for (_, instance) in calls.deployed() {
-            if !self.generator.accounts.contains(&instance.address) {
-                self.generator.accounts.push(instance.address);
-            }
+/// Adds the deployed instances to the candidates for address arguments.
+pub(super) fn know_instances(generator: &mut Generator) {
+    for (_, instance) in generator.calls.deployed() {
+        if !generator.accounts.contains(&instance.address) {
+            generator.accounts.push(instance.address);
         }
     }
 }

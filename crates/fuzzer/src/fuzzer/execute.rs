@@ -1,14 +1,23 @@
-//! One transaction from start to end: run it, judge it, compute its facts, show them to each feedback, and keep what is new.
+//! One transaction from start to end: run it, ask the goals, ask the feedbacks, and store what is new.
 
-use super::{
-    budget::TransactionBudget,
-    context::Context,
-    feedback::{Facts, Feedback, Novelty},
-    keep::Uncommitted,
+use crate::{
+    fuzzer::{
+        budget::TransactionBudget,
+        context::Context,
+        created,
+        effort::Effort,
+        facts::{Facts, Novelty, can_vary},
+        feedbacks::successes::Successes,
+        judge::{JudgedCall, isolation::check_with_isolation},
+        keep::{Uncommitted, add_entry, next_state},
+        properties,
+        runner::InFlight,
+    },
+    session::{Session, hints::sample_for_hints},
 };
-use bellwether_evm::evm::{Executor, Observation, Status};
+use bellwether_evm::evm::{Executor, Observation, Outcome, Status};
 use bellwether_search::{
-    corpus::{Keys, State},
+    corpus::{Keys, LocalCorpus, State},
     search::KeepState,
 };
 use bellwether_world::{
@@ -39,6 +48,19 @@ impl Context {
         &mut self,
         executor: &mut Executor,
         state: &Arc<State>,
+        transaction: Transaction,
+        keep: KeepState,
+        budget: &mut TransactionBudget<'_>,
+    ) -> Executed {
+        self.execute_with(Effort::Usual, executor, state, transaction, keep, budget)
+    }
+
+    /// The same with more or less effort.
+    pub(super) fn execute_with(
+        &mut self,
+        effort: Effort,
+        executor: &mut Executor,
+        state: &Arc<State>,
         mut transaction: Transaction,
         keep: KeepState,
         budget: &mut TransactionBudget<'_>,
@@ -47,107 +69,118 @@ impl Context {
         if self.session.harness.is_test_call(transaction.call) {
             return self.run_test(executor, state, transaction);
         }
-        self.direct(state, &mut transaction);
-        if !self.session.harness.calls.restrict(&mut transaction) {
-            return Executed::default();
-        }
-        let state = &match self.start_of(executor, state, &transaction) {
-            Ok(start) => start,
-            Err(rejection) => {
-                self.session.count();
-                self.record(executor, state, &transaction, &rejection);
-                return Executed::default();
-            }
-        };
+        let Some(state) = &self.prepare(executor, state, &mut transaction) else { return Executed::default() };
         let session = self.session.clone();
-        let harness = &session.harness;
-        let has_hashes = harness.calls.property(transaction.call).is_none() && self.keys.wants_hashes(transaction.call);
-        executor.keep_preimages(harness.calls.property(transaction.call).is_none());
-        let outcome = self.run_and_judge(executor, state, &transaction);
-        executor.keep_preimages(false);
-        tracing::trace!(
-            depth = state.depth,
-            planned = *state.setup == harness.setup,
-            gas = outcome.gas,
-            "{} → {}",
-            transaction.to_json(&harness.calls),
-            session.describe_outcome(&outcome)
-        );
-        if outcome.status == Status::Refused && outcome.gas > 0 {
-            return Executed { is_capped: true, ..Executed::default() };
-        }
-        if executor.observation().may_depend_on_isolation {
-            self.check_with_isolation(&state.snapshot, &transaction, &outcome);
-        }
-        self.record(executor, state, &transaction, &outcome);
 
-        let novelty = Novelty::record(&session, &self.corpus, executor, state, &outcome);
+        // Run.
+        let is_property = session.harness.calls.property(transaction.call).is_some();
+        executor.keep_preimages(!is_property);
+        let outcome = self.run_and_judge(effort, executor, state, &transaction);
+        executor.keep_preimages(false);
+        let Some(outcome) = outcome else { return Executed { is_capped: true, ..Executed::default() } };
+        properties::record(self, executor, state, &transaction, &outcome);
         let facts = Facts {
             session: &session,
             executor,
             state,
             transaction: &transaction,
             outcome: &outcome,
-            max_depth: self.max_depth,
-            novelty,
+            max_depth: self.store.max_depth,
+            novelty: Novelty::record(&session, &self.store.corpus, executor, state, &outcome),
         };
-        self.show(&facts);
-        let comes_nearer = self.comes_nearer(&facts);
-        // An amount of zero often takes the same path as any other.
-        let is_first_write = novelty.has_written
-            && harness.calls.can_change_state(transaction.call)
-            && !self.successes.has_written(transaction.call);
-        let is_entry = novelty.new_path || novelty.covers_more || comes_nearer || is_first_write;
-        if is_entry {
-            self.add_entry(&facts, comes_nearer);
+
+        // Ask the goals and the feedbacks.
+        let is_nearer = self.goals.observe(&facts);
+        let is_new = self.feedbacks.observe(&facts, &mut self.generator);
+        self.progress.count_call(facts.novelty.covers_more);
+        publish(&facts, self.goals.puts_check_first);
+
+        // Store.
+        if is_new || is_nearer {
+            add_entry(self, &facts, is_nearer);
         }
-        let (succeeded, keys) = (facts.succeeded(), self.keys.record_call(&facts, has_hashes, is_entry));
+        let keys = self.feedbacks.keys.record_call(&facts, is_new || is_nearer);
+        let succeeded = facts.succeeded();
         let is_observed = outcome.status != Status::Refused;
-        let ran = Uncommitted { transaction, outcome, new_path: novelty.new_path, keys };
-        Executed { succeeded, is_observed, is_capped: false, next: self.next_state(executor, state, ran, keep) }
+        let ran = Uncommitted { new_path: facts.novelty.new_path, transaction, outcome, keys };
+        let next = next_state(self, executor, state, ran, keep);
+        self.follow_evictions();
+        Executed { succeeded, is_observed, is_capped: false, next }
     }
 
-    /// Like `execute`, for a caller that reads no operands from the observation.
-    pub(super) fn execute_cheaply(
+    /// Runs a transaction on a state, and has it judged. `None` if the run was inconclusive, as under a gas cap.
+    pub(super) fn run_and_judge(
+        &mut self,
+        effort: Effort,
+        executor: &mut Executor,
+        state: &Arc<State>,
+        transaction: &Transaction,
+    ) -> Option<Outcome> {
+        let outcome = self.run(effort, executor, state, transaction)?;
+        let session = &*self.session;
+        self.generator.count_svm_draws(transaction, executor.observation());
+        self.feedbacks.credit.add_call(session, &state.setup, transaction, executor, &outcome);
+
+        let clock = self.progress.clock;
+        let call = JudgedCall { session, executor, state, transaction, outcome: &outcome, effort, clock };
+        let violations = self.judge.judge(call, &mut self.runner);
+        self.goals.add_violations(session, transaction.call, &violations, executor);
+        if outcome.status == Status::Success && executor.observation().may_depend_on_isolation {
+            check_with_isolation(session, &mut self.runner.records, &state.snapshot, transaction);
+        }
+        Some(outcome)
+    }
+
+    /// Fits a transaction to its world, and returns the state that it starts from. `None` if the world rejects it.
+    fn prepare(
         &mut self,
         executor: &mut Executor,
         state: &Arc<State>,
-        transaction: Transaction,
-        keep: KeepState,
-        budget: &mut TransactionBudget<'_>,
-    ) -> Executed {
-        self.light_runs.are_allowed = self.uses("light-runs");
-        let executed = self.execute(executor, state, transaction, keep, budget);
-        self.light_runs.are_allowed = false;
-        executed
+        transaction: &mut Transaction,
+    ) -> Option<Arc<State>> {
+        created::direct(self, state, transaction);
+        if !self.session.harness.calls.restrict(transaction) {
+            return None;
+        }
+        match properties::start_of(self, executor, state, transaction) {
+            Ok(start) => Some(start),
+            Err(rejection) => {
+                self.session.count();
+                properties::record(self, executor, state, transaction, &rejection);
+                None
+            }
+        }
     }
 
-    /// Shows a transaction to each feedback, and to the session.
-    fn show(&mut self, facts: &Facts<'_>) {
-        let feedbacks: [&mut dyn Feedback; _] =
-            [&mut self.generator, &mut self.target_calls, &mut self.leads, &mut self.frontier];
-        for feedback in feedbacks {
-            feedback.observe(facts);
+    fn run(
+        &mut self,
+        effort: Effort,
+        executor: &mut Executor,
+        state: &Arc<State>,
+        transaction: &Transaction,
+    ) -> Option<Outcome> {
+        let session = &*self.session;
+        session.count();
+        if let Some(edit) = &session.edit {
+            edit.log_first_transaction();
         }
-        self.evaluations.observe(facts, &self.frontier.passed_checks);
-        self.discoveries += u64::from(facts.novelty.covers_more);
-        self.stale = if facts.novelty.covers_more { 0 } else { self.stale + 1 };
-        if facts.novelty.has_written && !self.puts_check_first {
-            facts.session.sample_for_hints(facts.state, facts.transaction, facts.novelty.new_path);
-        }
-        publish(facts);
-    }
-
-    /// Whether a transaction came closer to an open branch than all before it.
-    fn comes_nearer(&mut self, facts: &Facts<'_>) -> bool {
-        let (approach, coverage) = (&mut self.search.approach, &facts.session.coverage);
-        let is_nearer = facts.session.techniques.just_missed
-            && !facts.executor.was_light()
-            && approach.comes_nearer(facts.observation(), coverage);
-        if facts.novelty.covers_more {
-            approach.forget_taken(coverage);
-        }
-        is_nearer
+        self.runner.in_flight = InFlight::Call(state.clone(), transaction.clone());
+        let outcome = if effort == Effort::Light && self.uses("light-runs") {
+            self.runner.run_lightly(&session.harness, executor, &state.snapshot, transaction, |executor, outcome| {
+                needs_operands(session, &self.feedbacks.successes, &self.store.corpus, transaction, executor, outcome)
+            })
+        } else {
+            self.runner.run(&session.harness, executor, &state.snapshot, transaction)
+        }?;
+        tracing::trace!(
+            depth = state.depth,
+            planned = *state.setup == session.harness.setup,
+            gas = outcome.gas,
+            "{} → {}",
+            transaction.to_json(&session.harness.calls),
+            session.describe_outcome(&outcome)
+        );
+        Some(outcome)
     }
 
     /// Runs a test only to obtain the resulting state. The test contract's own session checks the result.
@@ -167,9 +200,35 @@ impl Context {
     }
 }
 
-/// Updates the records that all fuzzers of the session share.
-fn publish(facts: &Facts<'_>) {
+/// Whether an oracle, a report or the search may read the operands of the executor's last run.
+fn needs_operands(
+    session: &Session,
+    successes: &Successes,
+    corpus: &LocalCorpus,
+    transaction: &Transaction,
+    executor: &Executor,
+    outcome: &Outcome,
+) -> bool {
+    let calls = &session.harness.calls;
+    let observation = executor.observation();
+    let is_test = calls.property(transaction.call).is_some();
+    let is_usual_revert = successes.has(transaction.call) && (!is_test || outcome.is_given_up());
+    if !observation.failures.is_empty() || outcome.status != Status::Success && !is_usual_revert {
+        return true;
+    }
+    if is_test {
+        // Most inputs of a long test take a path of their own.
+        return can_vary(calls, transaction) && session.coverage.would_grow(observation);
+    }
+    !session.shared.knows_path(observation.path) && corpus.wants(observation.edges, observation.length, false)
+}
+
+/// Updates the records that all fuzzers of the session share. Hints wait while a new check comes first.
+fn publish(facts: &Facts<'_>, puts_check_first: bool) {
     let Facts { session, state, transaction, novelty, .. } = *facts;
+    if novelty.has_written && !puts_check_first {
+        sample_for_hints(session, state, transaction, novelty.new_path);
+    }
     if novelty.covers_more {
         let (harness, observation) = (&session.harness, facts.observation());
         session.shared.reach().add(harness, observation, facts.succeeded(), state.sequence_with(transaction));

@@ -3,7 +3,7 @@
 use crate::session::Session;
 use bellwether_evm::evm::{Executor, FailureKind, Observation, Outcome, SlotWrite, Status, spread};
 use bellwether_search::corpus::{LocalCorpus, State};
-use bellwether_world::input::Transaction;
+use bellwether_world::input::{CallTable, Transaction};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// Sees each transaction that ran to its end, before the corpus keeps it. It runs nothing and draws no random number.
@@ -77,4 +77,9 @@ fn wraps(observation: &Observation) -> u64 {
     let sites: BTreeSet<u64> = wraps.map(|wrap| u64::from(wrap.program.0) << 32 | u64::from(wrap.pc)).collect();
     // Inverted to differ from the edge numbers, which go into the same hash.
     sites.into_iter().fold(0, |hash, site| hash ^ spread(!site))
+}
+
+/// Whether mutating a transaction can change its run. A unit test has neither arguments to draw nor earlier calls.
+pub(super) fn can_vary(calls: &CallTable, transaction: &Transaction) -> bool {
+    calls.property(transaction.call).is_none_or(|kind| kind.is_drawn() || kind.holds_in_all_states())
 }

@@ -1,28 +1,33 @@
-//! Passes a transaction to the oracles, and their violations to triage.
+//! The [`Judge`] shows a transaction to the oracles whose turn it is, and passes their violations to triage.
 
-use super::{
-    context::{Context, InFlight},
-    experiments::Room,
-    fingerprint::fingerprint,
-    sampling::SampleGroup,
-};
+pub(super) mod experiments;
+mod fingerprint;
+mod histories;
+pub(super) mod isolation;
+mod sampling;
+
 use crate::{
+    fuzzer::{effort::Effort, runner::CallRunner},
     session::{
-        Session, expression,
+        Session, Triage,
+        call_records::CallRecords,
+        expression,
         rejections::{Rejected, Subject, account_of},
     },
     work::Meter,
 };
-use alloy_primitives::Bytes;
 use bellwether_evm::evm::{Executor, Outcome, Status};
 use bellwether_finding::{Unproven, finding_id};
 use bellwether_fork::fork::reads;
 use bellwether_oracle::{
-    oracle::{Rejection, SAMPLED, Violation, is_stated, sample_index, traits},
+    oracle::{OracleSet, Rejection, SAMPLED, Violation, is_stated, sample_index, traits},
     proof::Checked,
 };
 use bellwether_search::corpus::State;
 use bellwether_world::input::{CallId, Transaction};
+use experiments::{Experiments, Room};
+use fingerprint::fingerprint;
+use sampling::{SampleGroup, Sampling};
 use std::{
     cell::LazyCell,
     hash::{DefaultHasher, Hash, Hasher},
@@ -32,59 +37,57 @@ use std::{
 /// The maximum gas charged for one run of an oracle's experiment. Heuristic.
 const TRIAL_GAS: u64 = 200_000;
 
-impl Context {
-    /// Runs a transaction on a state and passes it to the oracles. A transaction that hits a gas cap ends as
-    /// `Status::Refused` with nonzero gas.
-    pub(super) fn run_and_judge(
-        &mut self,
-        executor: &mut Executor,
-        state: &Arc<State>,
-        transaction: &Transaction,
-    ) -> Outcome {
-        let session = self.session.clone();
-        session.count();
-        if let Some(edit) = &session.edit {
-            edit.log_first_transaction();
-        }
-        self.in_flight = InFlight::Call(state.clone(), transaction.clone());
-        let Some(outcome) = self.run_cheaply(executor, &state.snapshot, transaction) else {
-            return Outcome::failed(Status::Refused, Bytes::new(), 1);
-        };
-        if outcome.status == Status::Success {
-            session.shared.count_success();
-            self.credit.add_changes(&session.harness, &state.setup, transaction.call, executor);
-        }
-        self.generator.count_svm_draws(transaction, executor.observation());
-        self.credit.add_code(&session, transaction.call, executor.observation());
-        self.credit.add(&session, executor, Some(transaction), &outcome);
-        self.judge(&session, executor, state, transaction, &outcome);
-        outcome
+pub(super) struct Judge {
+    pub(super) oracles: OracleSet,
+    pub(super) experiments: Experiments,
+    sampling: Sampling,
+}
+
+/// The executor's last transaction.
+#[derive(Clone, Copy)]
+pub(super) struct JudgedCall<'a> {
+    pub(super) session: &'a Session,
+    pub(super) executor: &'a Executor,
+    /// The state before the transaction.
+    pub(super) state: &'a Arc<State>,
+    pub(super) transaction: &'a Transaction,
+    pub(super) outcome: &'a Outcome,
+    pub(super) effort: Effort,
+    /// The fuzzer's transactions so far.
+    pub(super) clock: u64,
+}
+
+impl Judge {
+    pub(super) fn new(session: &Session) -> Self {
+        let mut experiments = Experiments::default();
+        experiments.join(session);
+        Self { oracles: session.oracles(), experiments, sampling: Sampling::default() }
     }
 
-    /// Shows the executor's last call to the oracles whose turn it is.
-    fn judge(
-        &mut self,
-        session: &Session,
-        executor: &Executor,
-        state: &Arc<State>,
-        transaction: &Transaction,
-        outcome: &Outcome,
-    ) {
-        let is_sampled = self.oracles.samples() && !session.is_support();
+    /// Continues in the session of the next build, which runs the same code.
+    pub(super) fn migrate_to(&mut self, session: &Session) {
+        self.oracles = session.oracles().in_place_of(&mut self.oracles);
+        self.experiments.join(session);
+    }
+
+    /// The violations of a call. Each has been through triage, or waits for it. The `runner` gets their records and their cost.
+    pub(super) fn judge(&mut self, call: JudgedCall<'_>, runner: &mut CallRunner) -> Vec<Violation> {
+        let JudgedCall { session, executor, state, transaction, outcome, effort, clock } = call;
+        let is_sampled = self.oracles.samples() && !session.role.is_support();
         let group = is_sampled.then(|| SampleGroup::of(transaction, executor, outcome)).flatten();
         if is_sampled && outcome.status == Status::Success {
             Arc::make_mut(&mut self.oracles.roles).learn(&session.harness.calls, transaction, executor, outcome);
         }
         let mut skipped =
-            group.map_or([true; SAMPLED], |group| self.sampling.skipped(group, self.clock, &self.experiments));
-        let revisiting =
-            group.and_then(|group| self.sampling.revisit(group, skipped, state, self.clock, &self.experiments));
+            group.map_or([true; SAMPLED], |group| self.sampling.skipped(group, effort, clock, &self.experiments));
+        let revisiting = group.and_then(|group| self.sampling.revisit(group, skipped, state, clock, &self.experiments));
         if let Some(oracle) = revisiting {
             skipped[oracle] = false;
         }
-        let (violations, missing) = reads::with_last_miss(|| self.oracles.judge_without(skipped, executor, outcome));
+        let (mut violations, missing) =
+            reads::with_last_miss(|| self.oracles.judge_without(skipped, executor, outcome));
         if let Some(missing) = missing {
-            self.records.record_missing(transaction.call, missing);
+            runner.records.record_missing(transaction.call, missing);
         }
         let harness = &session.harness;
         // Only the user's own checks count after a test's cheatcodes, force-sent ether or a gas limit.
@@ -92,51 +95,47 @@ impl Context {
             let mut calls = state.ancestors().filter_map(|state| Some(&state.from.as_ref()?.1)).chain([transaction]);
             calls.any(|call| harness.is_test_call(call.call) || harness.is_forced(call))
         });
-        for violation in violations {
-            if !harness.calls.allows(transaction) || !is_stated(violation.oracle) && *is_artificial {
-                continue;
-            }
+        violations
+            .retain(|violation| harness.calls.allows(transaction) && (is_stated(violation.oracle) || !*is_artificial));
+        for &violation in &violations {
             if traits(violation.oracle).fails_tests() {
                 let id = || finding_id(harness, &violation);
-                self.records.record_violation(transaction.call, violation, executor.observation(), id);
-                self.invariants.record_violation(transaction.call, violation);
-                self.frontier.open_checks.add_failure(transaction.call, executor.observation());
+                runner.records.record_violation(transaction.call, violation, executor.observation(), id);
             }
-            let runs = self.triage(violation, group, (state, transaction), executor);
+            let runs = self.triage(call, violation, group, &mut runner.records);
             if is_stated(violation.oracle) {
-                self.records.record_failing_run(transaction.call, violation, || state.sequence_with(transaction));
-                self.frontier.keep_open(session, violation, executor.observation());
-                if session.findings.settles(&violation) {
-                    self.evaluations.close_broken(executor);
-                }
+                runner.records.record_failing_run(transaction.call, violation, || state.sequence_with(transaction));
             }
-            self.cost.total += runs * outcome.gas.min(TRIAL_GAS);
+            runner.cost.total += runs * outcome.gas.min(TRIAL_GAS);
             if revisiting.is_some() && revisiting == sample_index(violation.oracle) {
                 self.sampling.count_revisit(runs);
             } else if let Some((group, oracle)) = group.zip(sample_index(violation.oracle)) {
-                self.sampling.count(group, oracle, runs, self.clock);
+                self.sampling.count(group, oracle, effort, runs, clock);
             }
         }
+        violations
     }
 
     /// Tries to confirm a violation of the executor's last call, or records why it could not be judged. Returns the number of
     /// runs that this took.
     fn triage(
         &mut self,
+        judged: JudgedCall<'_>,
         violation: Violation,
         group: Option<SampleGroup>,
-        (state, transaction): (&Arc<State>, &Transaction),
-        executor: &Executor,
+        records: &mut CallRecords,
     ) -> u64 {
-        let (session, call, account) = (&self.session.clone(), transaction.call, account_of(violation.oracle));
+        let JudgedCall { session, executor, state, transaction, effort, .. } = judged;
+        let call = transaction.call;
+        let account = account_of(violation.oracle);
         // The user's own checks are always triaged.
-        let is_limited = !is_stated(violation.oracle) && !self.sampling.takes_all;
+        let is_limited = !is_stated(violation.oracle) && effort != Effort::AllOracles;
         let subject = || subject(session, &violation, call, group);
         if is_limited
             && self.experiments.has_rejections()
             && let Some(result) = self.experiments.standing_rejection(&subject()).cloned()
         {
-            self.record_rejected(call, violation.oracle, result);
+            record_rejected(records, call, violation.oracle, result);
             return 0;
         }
         if is_limited && self.experiments.is_closed() && !traits(violation.oracle).is_sampled {
@@ -155,39 +154,40 @@ impl Context {
                 tracing::trace_span!(target: "phase", "experiments")
             }
             .entered();
-            let confirmed = session.confirm_call(&mut self.oracles, state, transaction, violation);
+            let confirmed = Triage::of(session).confirm_call(&mut self.oracles, state, transaction, violation);
             matches!(result.insert(confirmed), Ok(true))
         };
         let last = Some((&**state, transaction));
         let (is_new, missing) =
-            reads::with_last_miss(|| session.claim(violation, last, may_retry, fingerprint, confirm));
+            reads::with_last_miss(|| Triage::of(session).claim(violation, last, may_retry, fingerprint, confirm));
         let Some(result) = result else { return 0 };
         let runs = self.oracles.runs() - runs_before;
-        match self.sampling.takes_all {
-            true => self.experiments.charge_in_full(meter.read(0)),
-            false => self.experiments.charge(session, account, meter.read(0), is_new),
+        if effort == Effort::AllOracles {
+            self.experiments.charge_in_full(meter.read(0));
+        } else {
+            self.experiments.charge(session, account, meter.read(0), is_new);
         }
 
         if is_new {
             session.refresh();
         } else if let Some(missing) = missing {
-            self.records.record_missing(call, missing);
+            records.record_missing(call, missing);
         } else if let Err(Unproven::Rejected(rejection)) = result {
             let Rejection { result, entered: mut code, .. } = *rejection;
             code.add(&executor.observation().blocks);
             session.shared.rejections().add(subject(), session.generation, result.clone(), &code);
-            self.record_rejected(call, violation.oracle, result);
+            record_rejected(records, call, violation.oracle, result);
         }
         runs
     }
+}
 
-    /// Records what an experiment without a finding says about a function.
-    fn record_rejected(&mut self, call: CallId, oracle: &'static str, result: Rejected) {
-        match result {
-            Checked::Skipped(skip) => self.records.record_unjudged(call, oracle, skip),
-            Checked::Held(()) if traits(oracle).checks_conformance => self.records.record_held_standard(call),
-            _ => {}
-        }
+/// Records what an experiment without a finding says about a function.
+fn record_rejected(records: &mut CallRecords, call: CallId, oracle: &'static str, result: Rejected) {
+    match result {
+        Checked::Skipped(skip) => records.record_unjudged(call, oracle, skip),
+        Checked::Held(()) if traits(oracle).checks_conformance => records.record_held_standard(call),
+        _ => {}
     }
 }
 

@@ -2,8 +2,10 @@
 //! would have the same effect again, so the state after it only gets the new code. Any other call runs again. If it ends as
 //! before, the calls after it are again skipped.
 
-use super::{budget::TransactionBudget, context::Context};
-use crate::session::{Session, kept_states::Handover};
+use crate::{
+    fuzzer::{budget::TransactionBudget, context::Context, deployments},
+    session::{Session, kept_states::Handover},
+};
 use alloy_primitives::map::HashMap;
 use bellwether_evm::{
     code::{CodeChange, Stage},
@@ -186,7 +188,7 @@ impl Migration {
         budget.spend();
         cx.session.count();
         let setup = self.handover.setup_of(old, &cx.session.harness);
-        let (_, Some(snapshot)) = cx.set_up(executor, &setup) else { return Ok(Migrated::Lost) };
+        let (_, Some(snapshot)) = deployments::set_up(cx, executor, &setup) else { return Ok(Migrated::Lost) };
         let root = self.root_like(cx, old, snapshot);
         Ok(self.compare(old, root))
     }

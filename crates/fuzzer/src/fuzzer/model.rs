@@ -1,13 +1,18 @@
 //! A [`Fuzzer`] is one worker's part of a session: a table of stages, and the context that they share. A single fuzzer is
 //! deterministic for a given seed.
 
-use super::{
-    budget::TransactionBudget,
-    context::{Context, InFlight},
-    stages::{FROM_RECORDING, Stages, UNIT_TESTS},
-};
 use crate::{
-    session::{Session, priority::Priority},
+    fuzzer::{
+        budget::TransactionBudget,
+        context::Context,
+        effort::Effort,
+        experience::{record_experience, resume_experience},
+        properties::check_properties,
+        receive,
+        runner::InFlight,
+        stages::{FROM_RECORDING, Stages, UNIT_TESTS},
+    },
+    session::{Session, Triage, priority::Priority},
     work::{Meter, SECOND},
 };
 use bellwether_evm::evm::Executor;
@@ -32,8 +37,6 @@ const GUESS_ROUNDS: u64 = 3;
 pub struct Fuzzer {
     stages: Stages,
     cx: Context,
-    /// The position up to which the shared corpus has been polled.
-    cursor: u64,
     /// Whether the contract is assigned to other machines of the fleet.
     is_assigned_elsewhere: bool,
 }
@@ -42,7 +45,7 @@ impl std::fmt::Debug for Fuzzer {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Fuzzer")
             .field("session", &self.cx.session)
-            .field("index", &self.cx.index)
+            .field("index", &self.cx.store.index)
             .finish_non_exhaustive()
     }
 }
@@ -51,20 +54,20 @@ impl Fuzzer {
     /// The fuzzer `index` of a session.
     pub fn new(session: Arc<Session>, index: usize) -> Self {
         let mut cx = Context::new(session, index);
-        cx.resume_experience();
-        Self { stages: Stages::new(&cx), cx, cursor: 0, is_assigned_elsewhere: false }
+        resume_experience(&mut cx);
+        Self { stages: Stages::new(&cx), cx, is_assigned_elsewhere: false }
     }
 
     /// Fuzzes until `soft` transactions are spent or `stop` holds. The step that has begun by then is finished, with at most
     /// `hard` transactions in all. Returns the number of transactions spent.
     pub fn run(&mut self, executor: &mut Executor, soft: u64, hard: u64, stop: &dyn Fn() -> bool) -> u64 {
-        self.cx.poll_shared(&mut self.cursor);
+        self.cx.poll_shared();
         self.is_assigned_elsewhere =
-            self.cx.session.exchange.as_ref().is_some_and(|handle| handle.is_assigned_elsewhere());
-        self.cx.puts_check_first = self.cx.session.puts_check_first();
-        self.cx.experiments.begin_slice(&self.cx.session, self.cx.puts_check_first);
-        self.cx.receive();
-        executor.set_instruments(self.cx.oracles.instruments());
+            self.cx.session.archive.exchange.as_ref().is_some_and(|handle| handle.is_assigned_elsewhere());
+        self.cx.goals.puts_check_first = self.cx.session.puts_check_first();
+        self.cx.judge.experiments.begin_slice(&self.cx.session, self.cx.goals.puts_check_first);
+        receive::receive(&mut self.cx);
+        executor.set_instruments(self.cx.judge.oracles.instruments());
         let hard = hard.max(soft);
         let mut budget = TransactionBudget::new(hard, stop);
         while hard - budget.left() < soft && !budget.is_spent() && !self.cx.session.is_over() {
@@ -72,35 +75,36 @@ impl Fuzzer {
             let (before, meter) = (budget.left(), Meter::start());
             let stepped = catch(|| {
                 self.stages.step(&mut self.cx, executor, &mut budget);
-                self.cx.check_properties(executor, &mut budget);
+                check_properties(&mut self.cx, executor, &mut budget);
                 // A call whose experiments had to wait may be rare, so the search cannot be trusted to repeat it.
                 while !budget.is_spent()
-                    && let Some((state, call)) = self.cx.experiments.take_due()
+                    && let Some((state, call)) = self.cx.judge.experiments.take_due()
                 {
                     budget.spend();
-                    self.cx.run_and_judge(executor, &state, &call);
+                    self.cx.run_and_judge(Effort::Usual, executor, &state, &call);
                 }
             });
             let spent = before - budget.left();
-            self.cx.clock += spent;
-            self.cx.experiments.count_work(meter.read(spent));
+            self.cx.progress.clock += spent;
+            self.cx.judge.experiments.count_work(meter.read(spent));
             if stepped.is_err() {
-                if let InFlight::Call(_, call) = &self.cx.in_flight {
-                    self.cx.records.record_interrupted(call.call);
+                if let InFlight::Call(_, call) = &self.cx.runner.in_flight {
+                    self.cx.runner.records.record_interrupted(call.call);
                 }
                 self.cx.recover(executor);
                 break;
             }
         }
-        self.cx.session.shared.merge_from(&mut self.cx.records);
-        if self.cx.puts_check_first {
-            self.cx
-                .session
-                .record_search_of_check(self.cx.experiments.all_work(), self.cx.frontier.has_way_to_new_check());
+        self.cx.session.shared.merge_from(&mut self.cx.runner.records);
+        if self.cx.goals.puts_check_first {
+            self.cx.session.record_search_of_check(
+                self.cx.judge.experiments.all_work(),
+                self.cx.goals.frontier.has_way_to_new_check(),
+            );
         }
-        self.cx.credit.flush(&self.cx.session);
+        self.cx.feedbacks.credit.flush(&self.cx.session);
         // Nothing runs now, and the last call would keep the states that led to it alive.
-        self.cx.in_flight = InFlight::Nothing;
+        self.cx.runner.in_flight = InFlight::Nothing;
         self.follow_evictions();
         hard - budget.left()
     }
@@ -108,7 +112,7 @@ impl Fuzzer {
     /// Continues in the session of the next build, which runs the same code. Findings and coverage that came too late for the
     /// hand-over are merged into it.
     pub fn migrate_to(&mut self, session: Arc<Session>) {
-        session.catch_up(&self.cx.session);
+        Triage::of(&session).catch_up(&self.cx.session);
         self.stages.join(&session);
         self.cx.migrate_to(session);
     }
@@ -123,17 +127,17 @@ impl Fuzzer {
 
     /// The number of transactions run so far.
     pub fn transactions(&self) -> u64 {
-        self.cx.clock
+        self.cx.progress.clock
     }
 
     /// The gas spent so far, including triage and deployments.
     pub fn gas(&self) -> u64 {
-        self.cx.cost.total
+        self.cx.runner.cost.total
     }
 
     /// All work so far, and the part of it that went to experiments.
     pub fn work(&self) -> (u64, u64) {
-        (self.cx.experiments.all_work(), self.cx.experiments.spent_with_unsampled())
+        (self.cx.judge.experiments.all_work(), self.cx.judge.experiments.spent_with_unsampled())
     }
 
     /// Whether a recorded test has yet to be repeated.
@@ -151,11 +155,11 @@ impl Fuzzer {
         let session = &self.cx.session;
         let Tuning { idle_after, most_rounds, elsewhere_rounds, .. } = *self.cx.tuning;
         let patience = if self.has_failing_function() { PATIENCE_WITH_FAILURES } else { 1 };
-        let rounds = 1 + self.cx.stale / (patience * idle_after).max(1);
+        let rounds = 1 + self.cx.progress.stale / (patience * idle_after).max(1);
         let rounds = if self.is_assigned_elsewhere { rounds.saturating_mul(elsewhere_rounds.max(1)) } else { rounds };
-        let has_verdicts = !self.stages.has_unrun(UNIT_TESTS) && !self.cx.has_untried_tests;
-        let test_rounds = if has_verdicts { session.tests_per_product() } else { 1 };
-        let is_guess = !session.harness.has_fixed_setup() && session.has_other_world();
+        let has_verdicts = !self.stages.has_unrun(UNIT_TESTS) && !self.cx.runner.has_untried_tests;
+        let test_rounds = if has_verdicts { session.role.tests_per_product() } else { 1 };
+        let is_guess = !session.harness.has_fixed_setup() && session.role.has_other_world();
         let guess_rounds = if is_guess { GUESS_ROUNDS } else { 1 };
         guess_rounds * test_rounds * rounds.min(most_rounds.max(1))
     }
@@ -166,12 +170,12 @@ impl Fuzzer {
         let harness = &session.harness;
         let functions = harness.calls.of_main(harness.calls.state_changing()).len().max(1) as u64;
         let is_production = harness.kind() == HarnessKind::Contract
-            && !session.is_support()
+            && !session.role.is_support()
             && !harness.build.is_wrapper(harness.contract);
         is_production
             && !self.is_assigned_elsewhere
             && session.executions() < MINIMUM_PER_FUNCTION * functions
-            && self.cx.experiments.all_work() < MAX_MINIMUM_WORK
+            && self.cx.judge.experiments.all_work() < MAX_MINIMUM_WORK
     }
 
     /// Whether a state-changing function of a production contract has not succeeded. Those of the setup do not count.
@@ -180,7 +184,7 @@ impl Fuzzer {
         let is_in_setup = |call: &CallId| harness.setup.steps().iter().any(|step| step.call_id() == *call);
         let mut functions = harness.calls.of_main(harness.calls.state_changing()).iter();
         harness.kind() == HarnessKind::Contract
-            && functions.any(|call| !self.cx.successes.has(*call) && !is_in_setup(call))
+            && functions.any(|call| !self.cx.feedbacks.successes.has(*call) && !is_in_setup(call))
     }
 
     /// The session of the fuzzer.
@@ -190,7 +194,7 @@ impl Fuzzer {
 
     /// The sequence that was being run, for the report of a panic.
     pub fn in_flight(&self) -> Option<Sequence> {
-        match &self.cx.in_flight {
+        match &self.cx.runner.in_flight {
             InFlight::Nothing => None,
             InFlight::Setup(setup) => Some(Sequence { setup: setup.clone(), transactions: Vec::new() }),
             InFlight::Call(state, transaction) => Some(state.sequence_with(transaction)),
@@ -200,6 +204,6 @@ impl Fuzzer {
     /// Drops entries and states that the session has evicted.
     pub fn follow_evictions(&mut self) {
         self.cx.follow_evictions();
-        self.cx.record_experience();
+        record_experience(&self.cx);
     }
 }

@@ -1,10 +1,10 @@
 //! Calls properties: invariants after state changes that may affect them, and unit tests once.
 
-use super::{budget::TransactionBudget, context::Context};
+use crate::fuzzer::{budget::TransactionBudget, context::Context, created::instances_of, effort::Effort};
 use alloy_primitives::{Address, U256};
 use bellwether_evm::{
     code::Stage,
-    evm::{Changes, Executor, Observation, Outcome, Status},
+    evm::{Executor, Observation, Outcome, Status},
 };
 use bellwether_search::{
     corpus::{Keys, State},
@@ -20,121 +20,104 @@ use std::sync::Arc;
 const LEARNING: u64 = 64;
 const MAX_ACCOUNTS: usize = 16;
 
-impl Context {
-    /// The state that a transaction starts from. A test starts after `setUp()` and its prelude; a call that would make its sequence too
-    /// long replaces the last one. The error is that of a `setUp()` which rejects the test's inputs.
-    pub(super) fn start_of(
-        &mut self,
-        executor: &mut Executor,
-        state: &Arc<State>,
-        transaction: &Transaction,
-    ) -> Result<Arc<State>, Box<Outcome>> {
-        let harness = &self.session.harness;
-        match (harness.calls.property(transaction.call), harness.calls.rules().max_calls) {
-            (Some(kind), _) if !kind.holds_in_all_states() => {
-                let mut state = state.ancestor(0);
-                for call in harness.calls.prelude(transaction) {
-                    let learns_holders = self.clock < LEARNING && call.is_symbolic_setup(&harness.calls);
-                    executor.keep_preimages(learns_holders);
-                    let (outcome, after) =
-                        harness.world.act(executor, &harness.calls, Action::Call(&call), &state.snapshot);
-                    executor.keep_preimages(false);
-                    if learns_holders {
-                        add_holders(&mut self.generator.accounts, executor.observation());
-                    }
-                    if outcome.status != Status::Success && call.is_symbolic_setup(&harness.calls) {
-                        return Err(Box::new(outcome));
-                    }
-                    state = Arc::new(State::after(&state, call, Keys::default(), after, &self.session.meter));
+/// The state that a transaction starts from. A test starts after `setUp()` and its prelude; a call that would make its sequence too
+/// long replaces the last one. The error is that of a `setUp()` which rejects the test's inputs.
+pub(super) fn start_of(
+    cx: &mut Context,
+    executor: &mut Executor,
+    state: &Arc<State>,
+    transaction: &Transaction,
+) -> Result<Arc<State>, Box<Outcome>> {
+    let harness = &cx.session.harness;
+    match (harness.calls.property(transaction.call), harness.calls.rules().max_calls) {
+        (Some(kind), _) if !kind.holds_in_all_states() => {
+            let mut state = state.ancestor(0);
+            for call in harness.calls.prelude(transaction) {
+                let learns_holders = cx.progress.clock < LEARNING && call.is_symbolic_setup(&harness.calls);
+                executor.keep_preimages(learns_holders);
+                let (outcome, after) =
+                    harness.world.act(executor, &harness.calls, Action::Call(&call), &state.snapshot);
+                executor.keep_preimages(false);
+                if learns_holders {
+                    add_holders(&mut cx.generator.accounts, executor.observation());
                 }
-                Ok(state)
-            }
-            (None, Some(most)) if state.depth >= most => Ok(state.ancestor(most.saturating_sub(1))),
-            _ => Ok(state.clone()),
-        }
-    }
-
-    /// Records a call's outcome. A state in which an optimization property reaches a new maximum is kept.
-    pub(super) fn record(
-        &mut self,
-        executor: &Executor,
-        state: &Arc<State>,
-        transaction: &Transaction,
-        outcome: &Outcome,
-    ) {
-        let kind = self.session.harness.calls.property(transaction.call);
-        let harness = &self.session.harness;
-        // Each created instance has its own slots, so its reads are not remembered.
-        if kind.is_some_and(PropertyKind::holds_in_all_states) && !harness.calls.is_created(transaction.call.target) {
-            self.invariants.learn(transaction.call, executor, &harness.programs);
-        }
-        if kind.is_none() && outcome.status == Status::Success && ran_other_code(harness, transaction.call, executor) {
-            return;
-        }
-        if self.records.record(transaction.call, kind, (outcome, executor), || state.sequence_with(transaction)) {
-            self.keep_state(state);
-        }
-    }
-
-    /// The invariants that may end differently after these changes.
-    fn affected<'a>(&'a self, changes: &'a Changes) -> impl Iterator<Item = CallId> + 'a {
-        let properties = self.session.harness.calls.rules().properties.iter();
-        let invariants =
-            properties.filter(|property| property.kind.holds_in_all_states()).map(|property| property.call);
-        invariants.filter(|call| self.invariants.is_affected(*call, changes))
-    }
-
-    /// The changes of the last call, if they may break an invariant.
-    pub(super) fn changes_to_check(&self, executor: &Executor) -> Option<Changes> {
-        let mut properties = self.session.harness.calls.rules().properties.iter();
-        let changes = properties.any(|property| property.kind.holds_in_all_states()).then(|| executor.changes());
-        changes.filter(|changes| self.affected(changes).next().is_some())
-    }
-
-    /// Calls the invariants in the states to which the last step led.
-    pub(super) fn check_properties(&mut self, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        while let Some(unchecked) = self.invariants.next(self.cost.total - self.cost.fast) {
-            let mut affected: Vec<CallId> = self.affected(&unchecked.changes).collect();
-            affected.retain(|call| !self.invariants.is_skipped(*call, &self.session, &mut self.rng));
-            if budget.left() < affected.len() as u64 {
-                return self.invariants.unchecked.push(unchecked);
-            }
-            let before = self.cost.total;
-            for invariant in affected {
-                self.call_property(executor, &unchecked.state, (invariant, 0), budget);
-            }
-            self.invariants.gas += self.cost.total - before;
-        }
-    }
-
-    /// Calls a property with a row of its table, or with drawn arguments.
-    pub(super) fn call_property(
-        &mut self,
-        executor: &mut Executor,
-        state: &Arc<State>,
-        (property, row): (CallId, usize),
-        budget: &mut TransactionBudget<'_>,
-    ) {
-        let mut transaction = self.generator.transaction(&mut self.rng, property);
-        if let Some(rows) = self.session.harness.calls.rows(property) {
-            transaction.arguments.clone_from(&rows[row]);
-        }
-        if self.session.harness.calls.is_created(property.target) {
-            for at in self.instances_of(state, property.target) {
-                if !budget.is_over() {
-                    self.execute(
-                        executor,
-                        state,
-                        Transaction { at: Some(at), ..transaction.clone() },
-                        KeepState::IfNewPath,
-                        budget,
-                    );
+                if outcome.status != Status::Success && call.is_symbolic_setup(&harness.calls) {
+                    return Err(Box::new(outcome));
                 }
+                state = Arc::new(State::after(&state, call, Keys::default(), after, &cx.session.meter));
             }
-            return;
+            Ok(state)
         }
-        self.execute_cheaply(executor, state, transaction, KeepState::IfNewPath, budget);
+        (None, Some(most)) if state.depth >= most => Ok(state.ancestor(most.saturating_sub(1))),
+        _ => Ok(state.clone()),
     }
+}
+
+/// Records a call's outcome. A state in which an optimization property reaches a new maximum is kept.
+pub(super) fn record(
+    cx: &mut Context,
+    executor: &Executor,
+    state: &Arc<State>,
+    transaction: &Transaction,
+    outcome: &Outcome,
+) {
+    let kind = cx.session.harness.calls.property(transaction.call);
+    let harness = &cx.session.harness;
+    // Each created instance has its own slots, so its reads are not remembered.
+    if kind.is_some_and(PropertyKind::holds_in_all_states) && !harness.calls.is_created(transaction.call.target) {
+        cx.goals.invariants.learn(transaction.call, executor, &harness.programs);
+    }
+    if kind.is_none() && outcome.status == Status::Success && ran_other_code(harness, transaction.call, executor) {
+        return;
+    }
+    if cx.runner.records.record(transaction.call, kind, (outcome, executor), || state.sequence_with(transaction)) {
+        cx.store.keep_state(&cx.session, state, &mut cx.rng);
+    }
+}
+
+/// Calls the invariants in the states to which the last step led.
+pub(super) fn check_properties(cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+    while let Some(unchecked) = cx.goals.invariants.next(cx.runner.cost.total - cx.runner.cost.fast) {
+        let mut affected: Vec<CallId> = cx.goals.invariants.affected(&cx.generator.calls, &unchecked.changes).collect();
+        affected.retain(|call| !cx.goals.invariants.is_skipped(*call, &cx.session, &mut cx.rng));
+        if budget.left() < affected.len() as u64 {
+            return cx.goals.invariants.unchecked.push(unchecked);
+        }
+        let before = cx.runner.cost.total;
+        for invariant in affected {
+            call_property(cx, executor, &unchecked.state, (invariant, 0), budget);
+        }
+        cx.goals.invariants.gas += cx.runner.cost.total - before;
+    }
+}
+
+/// Calls a property with a row of its table, or with drawn arguments.
+pub(super) fn call_property(
+    cx: &mut Context,
+    executor: &mut Executor,
+    state: &Arc<State>,
+    (property, row): (CallId, usize),
+    budget: &mut TransactionBudget<'_>,
+) {
+    let mut transaction = cx.generator.transaction(&mut cx.rng, property);
+    if let Some(rows) = cx.session.harness.calls.rows(property) {
+        transaction.arguments.clone_from(&rows[row]);
+    }
+    if cx.session.harness.calls.is_created(property.target) {
+        for at in instances_of(cx, state, property.target) {
+            if !budget.is_over() {
+                cx.execute(
+                    executor,
+                    state,
+                    Transaction { at: Some(at), ..transaction.clone() },
+                    KeepState::IfNewPath,
+                    budget,
+                );
+            }
+        }
+        return;
+    }
+    cx.execute_with(Effort::Light, executor, state, transaction, KeepState::IfNewPath, budget);
 }
 
 /// Adds the mapping keys of a `setUp()` that may be accounts, such as `address(0x1001)`.

@@ -1,8 +1,10 @@
 //! Turns records from other machines into sequences to replay. Records are untrusted: a sequence that this session
 //! could not have generated is rejected, and the rest are judged like a stored corpus.
 
-use super::{context::Context, literal_senders::is_outsider};
-use crate::session::Session;
+use crate::{
+    fuzzer::{context::Context, feedbacks::literal_senders::is_outsider},
+    session::{Session, Triage},
+};
 use bellwether_evm::evm::crowd;
 use bellwether_finding::{Loop, last_violations};
 use bellwether_oracle::oracle::traits;
@@ -16,60 +18,50 @@ use bellwether_world::{
 const SETUP_TIMES: usize = 2;
 const SETUP_MORE: usize = 8;
 
-impl Context {
-    /// Queues the sequences received since the last poll. Counterexamples of findings that this session lacks come
-    /// first.
-    pub(super) fn receive(&mut self) {
-        let session = self.session.clone();
-        let Some(handle) = &session.exchange else { return };
+/// Queues the sequences received since the last poll. Counterexamples of findings that this session lacks come
+/// first.
+pub(super) fn receive(cx: &mut Context) {
+    let session = cx.session.clone();
+    let Some(handle) = &session.archive.exchange else { return };
 
-        let records = handle.poll();
-        if records.is_empty() {
-            return;
-        }
-        let (mut findings, mut entries) = (Vec::new(), Vec::new());
-        let max_depth = if Loop::is_allowed(&session.harness) { Loop::MAX_CALLS } else { self.max_depth };
-        for record in records {
-            let shared = record.read(&session.harness.calls);
-            let read = shared.and_then(|shared| {
-                match possible(&session.harness, &self.generator, max_depth, shared.sequence) {
-                    Ok(sequence) => Ok((sequence, shared.finding)),
-                    Err(why) => Err(Refusal::NotOurs(why)),
-                }
+    let records = handle.poll();
+    if records.is_empty() {
+        return;
+    }
+    let (mut findings, mut entries) = (Vec::new(), Vec::new());
+    let max_depth = if Loop::is_allowed(&session.harness) { Loop::MAX_CALLS } else { cx.store.max_depth };
+    for record in records {
+        let shared = record.read(&session.harness.calls);
+        let read =
+            shared.and_then(|shared| match possible(&session.harness, &cx.generator, max_depth, shared.sequence) {
+                Ok(sequence) => Ok((sequence, shared.finding)),
+                Err(why) => Err(Refusal::NotOurs(why)),
             });
-            match read {
-                Ok((sequence, None)) => entries.push(sequence),
-                Ok((sequence, Some((id, shrunk)))) => {
-                    handle.record_finding(&id, shrunk);
-                    if !knows(&session, &id) {
-                        self.confirm_sampled(&sequence);
-                        findings.push(sequence);
-                    }
+        match read {
+            Ok((sequence, None)) => entries.push(sequence),
+            Ok((sequence, Some((id, shrunk)))) => {
+                handle.record_finding(&id, shrunk);
+                if !knows(&session, &id) {
+                    confirm_sampled(cx, &sequence);
+                    findings.push(sequence);
                 }
-                Err(why) => handle.exchange.refuse(&record, &why),
             }
-        }
-        session.shared.replays.add(findings, entries);
-    }
-
-    /// Runs the sampled oracles on a sequence, since an ordinary replay may skip them. It would not get to the end of
-    /// a loop, so there all oracles run.
-    fn confirm_sampled(&mut self, sequence: &Sequence) {
-        let harness = &self.session.harness;
-        for violation in last_violations(harness, &mut harness.executor(), &mut self.oracles, sequence) {
-            if traits(violation.oracle).is_sampled || sequence.transactions.len() > self.max_depth + 1 {
-                let confirm = || self.session.confirm(&mut self.oracles, sequence, violation).unwrap_or(false);
-                self.session.claim(violation, None, true, || 0, confirm);
-            }
+            Err(why) => handle.exchange.refuse(&record, &why),
         }
     }
+    session.shared.replays.add(findings, entries);
 }
 
-impl Session {
-    /// Whether received sequences are waiting, which wakes an idle session.
-    pub fn has_received(&self) -> bool {
-        let Some(handle) = &self.exchange else { return false };
-        !self.shared.replays.is_empty() || handle.has_record()
+/// Runs the sampled oracles on a sequence, since an ordinary replay may skip them. It would not get to the end of
+/// a loop, so there all oracles run.
+fn confirm_sampled(cx: &mut Context, sequence: &Sequence) {
+    let harness = &cx.session.harness;
+    for violation in last_violations(harness, &mut harness.executor(), &mut cx.judge.oracles, sequence) {
+        if traits(violation.oracle).is_sampled || sequence.transactions.len() > cx.store.max_depth + 1 {
+            let confirm =
+                || Triage::of(&cx.session).confirm(&mut cx.judge.oracles, sequence, violation).unwrap_or(false);
+            Triage::of(&cx.session).claim(violation, None, true, || 0, confirm);
+        }
     }
 }
 

@@ -1,7 +1,9 @@
 //! A [`Repetition`] replays a test's recorded calls in a session's world. A test-only step, such as a cheatcode, moves
 //! into the setup with all earlier calls, so that no stage mutates it and no oracle mistakes it for an attack.
 
-use super::{budget::TransactionBudget, chain::Chain, context::Context};
+use crate::fuzzer::{
+    budget::TransactionBudget, chain::Chain, context::Context, created::know_created, pick, reuse::reuse_arguments,
+};
 use alloy_primitives::Address;
 use bellwether_evm::evm::{Executor, Snapshot, Status};
 use bellwether_finding::is_possible_step;
@@ -23,19 +25,17 @@ const MAX_VARIANTS: usize = 6;
 /// Calls that are tried right after a test. Heuristic.
 const CALLS_BEYOND: usize = 8;
 
-impl Context {
-    /// Tries a few calls on the state after a test.
-    pub(super) fn call_beyond(
-        &mut self,
-        executor: &mut Executor,
-        state: &Arc<State>,
-        budget: &mut TransactionBudget<'_>,
-    ) {
-        for _ in 0..CALLS_BEYOND {
-            let Some(mut transaction) = self.state_changing().filter(|_| !budget.is_spent()) else { return };
-            self.reuse_arguments(state, &mut transaction);
-            self.execute(executor, state, transaction, KeepState::IfNewPath, budget);
-        }
+/// Tries a few calls on the state after a test.
+pub(super) fn call_beyond(
+    cx: &mut Context,
+    executor: &mut Executor,
+    state: &Arc<State>,
+    budget: &mut TransactionBudget<'_>,
+) {
+    for _ in 0..CALLS_BEYOND {
+        let Some(mut transaction) = pick::state_changing(cx).filter(|_| !budget.is_spent()) else { return };
+        reuse_arguments(cx, state, &mut transaction);
+        cx.execute(executor, state, transaction, KeepState::IfNewPath, budget);
     }
 }
 
@@ -118,7 +118,7 @@ impl Repetition {
 
     /// Moves the calls so far into the setup, if the sequence has no room for another.
     pub(super) fn make_room(&mut self, cx: &mut Context, executor: &mut Executor, name: &str) {
-        if self.state.depth >= cx.max_depth
+        if self.state.depth >= cx.store.max_depth
             && let Some(mark) = cx.session.harness.mark(name)
             && let Some(root) = self.cheat(cx, executor, name, SetupStep::Call(mark))
         {
@@ -134,19 +134,19 @@ impl Repetition {
         call: Transaction,
         budget: &mut TransactionBudget<'_>,
     ) -> Option<Arc<State>> {
-        cx.credit.exclude(&call);
+        cx.feedbacks.credit.exclude(&call);
         let executed = cx.execute(executor, &self.state, call.clone(), KeepState::Yes, budget);
         for _ in 0..MAX_VARIANTS {
-            if budget.is_spent() || !cx.credit.lacks_last_copy() {
+            if budget.is_spent() || !cx.feedbacks.credit.lacks_last_copy() {
                 break;
             }
             let mut variant = call.clone();
-            let field = cx.successes.mutations.mutate(&cx.generator, &mut cx.rng, &mut variant);
+            let field = cx.feedbacks.successes.mutations.mutate(&cx.generator, &mut cx.rng, &mut variant);
             let succeeded = cx.execute(executor, &self.state, variant, KeepState::IfNewPath, budget).succeeded;
             field
                 .filter(|_| executed.succeeded)
                 .into_iter()
-                .for_each(|it| cx.successes.mutations.count(call.call, it, succeeded));
+                .for_each(|it| cx.feedbacks.successes.mutations.count(call.call, it, succeeded));
         }
         executed.succeeded.then(|| executed.next.unwrap_or_else(|| self.state.clone()))
     }
@@ -171,16 +171,17 @@ impl Repetition {
         let mut snapshot = state.snapshot.clone();
         for step in mark.iter().chain([&step]) {
             let (outcome, after) = harness.world.act(executor, &harness.calls, Action::of(step), &snapshot);
-            cx.credit.add_code(&cx.session, step.call_id(), executor.observation());
-            cx.cost.total += outcome.gas.min(super::cost::gas_of(&outcome, executor.observation()));
+            cx.feedbacks.credit.add_code(&cx.session, step.call_id(), executor.observation());
+            cx.runner.cost.total +=
+                outcome.gas.min(crate::fuzzer::runner::cost::gas_of(&outcome, executor.observation()));
             snapshot = (outcome.status == Status::Success).then_some(after)?;
         }
-        cx.know_created(&snapshot);
+        know_created(cx, &snapshot);
         let is_impossible = state.is_impossible
-            || matches!(&step, SetupStep::Call(call) if !is_possible_step(&harness, &cx.oracles.products, call, &state.snapshot));
+            || matches!(&step, SetupStep::Call(call) if !is_possible_step(&harness, &cx.judge.oracles.products, call, &state.snapshot));
         let added = state.last_calls(state.depth).into_iter().cloned().map(SetupStep::Call).chain(mark).chain([step]);
         let setup = Setup::new(state.setup.steps().iter().cloned().chain(added).collect())?;
-        let root = State::root_beside(&cx.roots[0], snapshot, setup, &cx.session.meter);
+        let root = State::root_beside(&cx.store.roots[0], snapshot, setup, &cx.session.meter);
         Some(Arc::new(State { last_step: state.last_step.clone(), length: state.length + 1, is_impossible, ..root }))
     }
 

@@ -1,7 +1,7 @@
 //! Deploys the main instance with small constructor arguments, so that short sequences reach its caps, deadlines and
 //! limits.
 
-use crate::fuzzer::{budget::TransactionBudget, context::Context};
+use crate::fuzzer::{budget::TransactionBudget, context::Context, deployments, deployments::keep_root};
 use alloy_primitives::U256;
 use bellwether_evm::evm::Executor;
 use bellwether_search::corpus::State;
@@ -13,39 +13,37 @@ const MAX_SMALL: u64 = 3;
 /// The budget, in setup steps. Heuristic.
 const MAX_STEPS: usize = 128;
 
-impl Context {
-    /// Adds a root in which each integer argument of the main constructor has the smallest accepted value. Zero is
-    /// tried but not kept, since it often disables a feature.
-    pub(super) fn deploy_with_small_numbers(&mut self, executor: &mut Executor, budget: &TransactionBudget<'_>) {
-        let harness = self.session.harness.clone();
-        let Some(first) = self.roots.first().filter(|_| !harness.has_fixed_setup()).cloned() else { return };
-        let Some(at) = first.setup.steps().iter().position(deploys_main) else { return };
-        let constructor = &harness.calls.main().interface.constructor;
-        let most_steps = self.setups.steps + MAX_STEPS;
-        let (mut smallest, mut calls) = (None, first.setup.as_calls());
-        let is_number = |field: &Field| matches!(field.leaf(constructor), Some(Type::Uint(_) | Type::Int(_)));
-        let words = calls[at].words(&harness.calls).into_iter();
-        let numbers: Vec<(Field, U256)> = words.filter(|(field, _)| is_number(field)).collect();
-        for (field, word) in numbers {
-            for number in (0..=MAX_SMALL).map(U256::from).take_while(|number| *number < word) {
-                if budget.is_stopped() || self.setups.steps >= most_steps {
-                    break;
-                }
-                let mut tried = calls.clone();
-                tried[at].set_word(constructor, &field, number);
-                let setup = first.setup.with_words_of(&tried);
-                let (outcome, snapshot) = self.set_up(executor, &setup);
-                self.setups.gas = self.setups.gas.saturating_add(outcome.gas);
-                if let Some(snapshot) = snapshot.filter(|_| !number.is_zero()) {
-                    smallest = Some(State::root(snapshot, setup, &self.session.meter));
-                    calls = tried;
-                    break;
-                }
+/// Adds a root in which each integer argument of the main constructor has the smallest accepted value. Zero is
+/// tried but not kept, since it often disables a feature.
+pub(super) fn deploy_with_small_numbers(cx: &mut Context, executor: &mut Executor, budget: &TransactionBudget<'_>) {
+    let harness = cx.session.harness.clone();
+    let Some(first) = cx.store.roots.first().filter(|_| !harness.has_fixed_setup()).cloned() else { return };
+    let Some(at) = first.setup.steps().iter().position(deploys_main) else { return };
+    let constructor = &harness.calls.main().interface.constructor;
+    let most_steps = cx.store.setups.steps + MAX_STEPS;
+    let (mut smallest, mut calls) = (None, first.setup.as_calls());
+    let is_number = |field: &Field| matches!(field.leaf(constructor), Some(Type::Uint(_) | Type::Int(_)));
+    let words = calls[at].words(&harness.calls).into_iter();
+    let numbers: Vec<(Field, U256)> = words.filter(|(field, _)| is_number(field)).collect();
+    for (field, word) in numbers {
+        for number in (0..=MAX_SMALL).map(U256::from).take_while(|number| *number < word) {
+            if budget.is_stopped() || cx.store.setups.steps >= most_steps {
+                break;
+            }
+            let mut tried = calls.clone();
+            tried[at].set_word(constructor, &field, number);
+            let setup = first.setup.with_words_of(&tried);
+            let (outcome, snapshot) = deployments::set_up(cx, executor, &setup);
+            cx.store.setups.gas = cx.store.setups.gas.saturating_add(outcome.gas);
+            if let Some(snapshot) = snapshot.filter(|_| !number.is_zero()) {
+                smallest = Some(State::root(snapshot, setup, &cx.session.meter));
+                calls = tried;
+                break;
             }
         }
-        if let Some(smallest) = smallest {
-            self.keep_root(Arc::new(smallest));
-        }
+    }
+    if let Some(smallest) = smallest {
+        keep_root(cx, Arc::new(smallest));
     }
 }
 

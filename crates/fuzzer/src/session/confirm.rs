@@ -9,12 +9,14 @@ mod support;
 mod test_heir;
 
 use super::{findings::Entrance, model::Session};
-use crate::event::Event;
-use bellwether_finding::{self as finding, Confirmed, Discovery, Finding, Rank, Unproven};
+use crate::{event::Event, session::triage::Triage};
+use bellwether_finding::{
+    Confirmed, Discovery, Finding, Rank, Unproven, {self as finding},
+};
 use bellwether_fork::budget::catch;
 use bellwether_oracle::{
     attack::{LastCall, NOT_CHECKED},
-    oracle::{self, OracleSet, Rejection, Violation},
+    oracle::{self, OracleSet, Rejection, UserCheck, Violation, traits},
     proof::{Assumption, Checked},
 };
 use bellwether_search::corpus::State;
@@ -27,7 +29,7 @@ const EXECUTIONS_PER_TRIAL_RUN: u64 = 16;
 /// The initial budget of triage runs for deferred violations. Heuristic.
 const FREE_TRIAL_RUNS: u64 = 1_000;
 
-impl Session {
+impl Triage<'_> {
     /// Builds the finding for a sequence, with the configured level and suppressions.
     pub(super) fn describe(
         &self,
@@ -36,17 +38,17 @@ impl Session {
         violation: Violation,
         discovery: Discovery,
     ) -> Result<Finding, Unproven> {
-        let confirmed = self.triage(oracles, sequence, violation, discovery)?;
+        let confirmed = self.judge(oracles, sequence, violation, discovery)?;
         Ok(self.finding_of(confirmed, oracles, discovery))
     }
 
     fn finding_of(&self, confirmed: Confirmed, oracles: &mut OracleSet, discovery: Discovery) -> Finding {
-        let level = self.level(&confirmed.violation);
-        confirmed.into_finding(oracles, level, discovery).under(&self.config())
+        let level = self.session.level(&confirmed.violation);
+        confirmed.into_finding(oracles, level, discovery).under(&self.session.config())
     }
 
     /// Triages a sequence, and adds the assumptions that depend on the project's settings and on other sessions.
-    fn triage(
+    fn judge(
         &self,
         oracles: &mut OracleSet,
         sequence: Sequence,
@@ -54,27 +56,27 @@ impl Session {
         discovery: Discovery,
     ) -> Result<Confirmed, Unproven> {
         let (confirmed, runs) =
-            self.counting_runs(oracles, |oracles| finding::triage(&self.harness, oracles, sequence, violation));
+            self.counting_runs(oracles, |oracles| finding::triage(&self.session.harness, oracles, sequence, violation));
         let confirmed = confirmed?;
         let cost = runs + confirmed.sequence.len() as u64;
         if let Some(annotation) = confirmed.proof.annotation() {
-            self.shared.tallies().add_counterexample(annotation.id, confirmed.proof.is_contradicted());
+            self.session.shared.tallies().add_counterexample(annotation.id, confirmed.proof.is_contradicted());
         }
         if confirmed.proof.is_contradicted() {
-            self.findings.defer_invented(violation, cost);
+            self.session.findings.defer_invented(violation, cost);
             return Err(self.set_aside(oracles, confirmed, discovery));
         }
         if self.leaves_to_new_deployment(&confirmed, discovery) {
-            self.findings.defer(violation, cost);
+            self.session.findings.defer(violation, cost);
             return Err(Unproven::SetAside);
         }
         if !confirmed.level().is_serious() {
             return Ok(confirmed);
         }
-        let config = self.config();
+        let config = self.session.config();
         let assumption = self.bare_successor(&config).or_else(|| {
-            let is_serious = self.level(&violation).is_serious();
-            is_serious.then(|| support::assumption(&confirmed, &self.harness.build.products(&config)))?
+            let is_serious = self.session.level(&violation).is_serious();
+            is_serious.then(|| support::assumption(&confirmed, &self.session.harness.build.products(&config)))?
         });
         Ok(confirmed.assuming(assumption))
     }
@@ -84,7 +86,7 @@ impl Session {
         let before = oracles.runs();
         let result = run(oracles);
         let runs = oracles.runs() - before;
-        self.shared.count_trial_runs(runs);
+        self.session.shared.count_trial_runs(runs);
         (result, runs)
     }
 
@@ -98,15 +100,15 @@ impl Session {
                 return Unproven::Rejected(Rejection::of(Checked::skipped(NOT_CHECKED, reason, remedy)));
             }
             // Only the planned setup is worth a note.
-            Some(Assumption::InferredCallee) if confirmed.sequence.setup != self.harness.setup => {
-                let planned = Sequence { setup: self.harness.setup.clone(), ..confirmed.sequence };
+            Some(Assumption::InferredCallee) if confirmed.sequence.setup != self.session.harness.setup => {
+                let planned = Sequence { setup: self.session.harness.setup.clone(), ..confirmed.sequence };
                 if let Ok(shown) = self.describe(oracles, planned, confirmed.violation, discovery) {
                     self.publish(Arc::new(shown));
                 }
             }
             Some(Assumption::InferredCallee) => {
                 let finding = Arc::new(self.finding_of(confirmed, oracles, discovery));
-                if self.findings.add_refused(finding.clone()) {
+                if self.session.findings.add_refused(finding.clone()) {
                     self.retry(&[&finding]);
                 }
             }
@@ -129,21 +131,19 @@ impl Session {
         if self.awaits_replay(&violation) {
             return false;
         }
-        let runs = if may_retry { FREE_TRIAL_RUNS + self.executions() / EXECUTIONS_PER_TRIAL_RUN } else { 0 };
-        self.findings.claim(
+        let runs = if may_retry { FREE_TRIAL_RUNS + self.session.executions() / EXECUTIONS_PER_TRIAL_RUN } else { 0 };
+        self.session.findings.claim(
             violation,
-            || self.level(&violation) != Level::Off,
+            || self.session.level(&violation) != Level::Off,
             runs,
             |is_invented| {
-                last.map(
-                    |(state, call)| {
-                        if is_invented { Entrance::after(&self.harness, state, call) } else { Entrance::of(call) }
-                    },
-                )
+                last.map(|(state, call)| {
+                    if is_invented { Entrance::after(&self.session.harness, state, call) } else { Entrance::of(call) }
+                })
             },
             fingerprint,
         ) && catch(confirm).unwrap_or_else(|interrupted| {
-            self.findings.release(violation);
+            self.session.findings.release(violation);
             interrupted.resume()
         })
     }
@@ -172,18 +172,18 @@ impl Session {
         violation: Violation,
     ) -> Result<bool, Unproven> {
         let (proof, runs) =
-            self.counting_runs(oracles, |oracles| oracles.prove(&violation, &self.harness, sequence, last));
+            self.counting_runs(oracles, |oracles| oracles.prove(&violation, &self.session.harness, sequence, last));
         let unproven = match proof {
             Err(rejection) => Unproven::Rejected(rejection),
             Ok(proof)
                 if proof.has_caveats()
-                    && (proof.is_contradicted() || self.findings.reports(&violation, proof.level())) =>
+                    && (proof.is_contradicted() || self.session.findings.reports(&violation, proof.level())) =>
             {
                 Unproven::SetAside
             }
             Ok(_) => return self.confirm(oracles, sequence, violation),
         };
-        self.findings.defer(violation, runs);
+        self.session.findings.defer(violation, runs);
         self.confirm_referral(oracles, sequence, &unproven).ok_or(unproven)
     }
 
@@ -196,7 +196,7 @@ impl Session {
     ) -> Option<bool> {
         let Unproven::Rejected(rejection) = unproven else { return None };
         let (other, transactions) = rejection.referral.clone()?;
-        if self.findings.get(&other).is_some_and(|known| !known.is_provisional()) {
+        if self.session.findings.get(&other).is_some_and(|known| !known.is_provisional()) {
             return None;
         }
         self.confirm(oracles, &Sequence { setup: sequence.setup.clone(), transactions }, other).ok()
@@ -210,41 +210,83 @@ impl Session {
         sequence: &Sequence,
         violation: Violation,
     ) -> Result<bool, Unproven> {
-        let elapsed = Some(self.shared.started.elapsed());
-        let discovery = Discovery { seed: self.seed, executions: self.executions(), elapsed };
+        let elapsed = Some(self.session.shared.started.elapsed());
+        let discovery = Discovery { seed: self.session.settings.seed, executions: self.session.executions(), elapsed };
         let finding = self.describe(oracles, sequence.clone(), violation, discovery).inspect_err(|unproven| {
             if matches!(unproven, Unproven::NotShown) {
                 self.record_unreproduced(sequence, violation);
             } else {
-                self.findings.defer(violation, 0);
+                self.session.findings.defer(violation, 0);
             }
         })?;
         let is_assumed = finding.is_provisional() && finding.proof.varies_world();
         let is_new = self.publish(Arc::new(finding));
         if is_assumed {
-            self.findings.defer_invented(violation, sequence.len() as u64);
+            self.session.findings.defer_invented(violation, sequence.len() as u64);
         }
         Ok(is_new)
     }
 
     fn record_unreproduced(&self, sequence: &Sequence, violation: Violation) {
-        tracing::warn!(contract = %self.harness.compiled().name, ?violation, "not reproduced from a fresh deployment");
+        tracing::warn!(contract = %self.session.harness.compiled().name, ?violation, "not reproduced from a fresh deployment");
         // Another sequence may reproduce it.
-        self.findings.defer(violation, sequence.transactions.len() as u64);
+        self.session.findings.defer(violation, sequence.transactions.len() as u64);
         // A test says so in its own verdict.
-        if oracle::is_stated(violation.oracle) && self.harness.calls.test_rules().is_none() {
-            self.findings.add_unreproduced(violation);
+        if oracle::is_stated(violation.oracle) && self.session.harness.calls.test_rules().is_none() {
+            self.session.findings.add_unreproduced(violation);
         }
     }
 
     /// Like `confirm`, for a sequence that a stage has chosen without showing it to the oracles.
     pub(crate) fn confirm_unclaimed(&self, oracles: &mut OracleSet, sequence: &Sequence, violation: Violation) -> bool {
-        if self.awaits_replay(&violation) || self.level(&violation) == Level::Off {
+        if self.awaits_replay(&violation) || self.session.level(&violation) == Level::Off {
             return false;
         }
-        let elapsed = Some(self.shared.started.elapsed());
-        let discovery = Discovery { seed: self.seed, executions: self.executions(), elapsed };
+        let elapsed = Some(self.session.shared.started.elapsed());
+        let discovery = Discovery { seed: self.session.settings.seed, executions: self.session.executions(), elapsed };
         self.describe(oracles, sequence.clone(), violation, discovery).is_ok_and(|it| self.publish(Arc::new(it)))
+    }
+
+    /// Runs sequences beside the fuzzers, stopping at the first confirmed assertion failure. Returns whether there
+    /// was a failure.
+    pub fn probe(&self, sequences: &[Sequence]) -> bool {
+        if sequences.is_empty() {
+            return false;
+        }
+        let (mut oracles, mut executor) = (self.session.oracles(), self.session.harness.executor());
+        executor.set_instruments(oracles.instruments());
+        sequences.iter().any(|sequence| {
+            let mut failed = None;
+            self.session.harness.run(&mut executor, sequence, |step| {
+                if let Some(length) = sequence.transactions.len().checked_sub(step.left).filter(|_| failed.is_none()) {
+                    if length > 0 {
+                        self.session.count();
+                    }
+                    let mut violations = oracles.judge(step.executor, step.outcome).into_iter();
+                    failed = violations
+                        .find(|violation| traits(violation.oracle).user_check == Some(UserCheck::Assertion))
+                        .map(|violation| (length, violation));
+                }
+            });
+            failed.is_some_and(|(length, violation)| {
+                let prefix =
+                    Sequence { setup: sequence.setup.clone(), transactions: sequence.transactions[..length].to_vec() };
+                self.claim(
+                    violation,
+                    None,
+                    true,
+                    || 0,
+                    || self.confirm(&mut oracles, &prefix, violation).unwrap_or(false),
+                )
+            })
+        })
+    }
+
+    /// Merges findings and coverage that `before` produced after the hand-over.
+    pub(crate) fn catch_up(&self, before: &Session) {
+        self.replay(&before.take_findings());
+        self.session.targets.reach_covered(&self.session.coverage);
+        self.session.report_undeployable();
     }
 
     /// Reports a finding. Returns false if a duplicate of at least the same severity is already known.
@@ -254,20 +296,20 @@ impl Session {
 
     /// Like `publish`. The finding `is_new` unless an earlier build or run had it.
     fn publish_as(&self, finding: Arc<Finding>, is_new: bool) -> bool {
-        if !self.findings.insert(finding.clone()) {
+        if !self.session.findings.insert(finding.clone()) {
             return false;
         }
         if !oracle::is_recomputed(&finding.violation) {
-            self.archive_finding(&finding);
+            self.session.archive.add_finding(&finding);
         }
         if !finding.shrunk {
-            self.shrinks.push(finding.clone(), is_new);
+            self.session.shrinks.push(finding.clone(), is_new);
         }
         if finding.level.is_serious() {
-            tracing::debug!(transactions = self.executions() + self.trial_runs(), "an alarm");
+            tracing::debug!(transactions = self.session.executions() + self.session.trial_runs(), "an alarm");
         }
         if finding.level != Level::Off {
-            self.emit(Event::Found { generation: self.generation, finding });
+            self.session.emit(Event::Found { generation: self.session.generation, finding });
         }
         true
     }
@@ -293,26 +335,29 @@ impl Session {
         original: &Finding,
         sequence: &Sequence,
     ) -> Result<Confirmed, Unproven> {
-        let other = self.triage(oracles, sequence.clone(), original.violation, original.discovery)?;
-        let is_as_good = other.level() <= original.most && Rank::of(&self.harness, &other.proof) <= original.rank();
+        let other = self.judge(oracles, sequence.clone(), original.violation, original.discovery)?;
+        let is_as_good =
+            other.level() <= original.most && Rank::of(&self.session.harness, &other.proof) <= original.rank();
         if is_as_good { Ok(other) } else { Err(Unproven::SetAside) }
     }
 
     /// Reports a finding again with a shorter sequence, while its shrinking goes on.
     pub(super) fn improve(&self, shorter: Finding) {
-        if let Some(finding) = self.findings.replace(shorter, || self.config()).filter(|it| it.level != Level::Off) {
-            self.emit(Event::Found { generation: self.generation, finding });
+        if let Some(finding) =
+            self.session.findings.replace(shorter, || self.session.config()).filter(|it| it.level != Level::Off)
+        {
+            self.session.emit(Event::Found { generation: self.session.generation, finding });
         }
     }
 
     /// Reports a finding again, under the same id, with its shrunk sequence. Does nothing if it was taken over by the next
     /// build, where it is shrunk again.
     pub(super) fn replace_by_shorter(&self, shorter: Finding) {
-        let replaced = self.findings.replace(shorter, || self.config());
+        let replaced = self.session.findings.replace(shorter, || self.session.config());
         let Some(finding) = replaced else { return };
-        self.archive_finding(&finding);
+        self.session.archive.add_finding(&finding);
         if finding.level != Level::Off {
-            self.emit(Event::Shrunk { generation: self.generation, finding });
+            self.session.emit(Event::Shrunk { generation: self.session.generation, finding });
         }
     }
 }

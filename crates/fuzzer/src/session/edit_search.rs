@@ -5,7 +5,7 @@ use super::{
     model::Session,
 };
 use crate::work::SECOND;
-use bellwether_evm::code::CodeChange;
+use bellwether_evm::code::{CodeChange, Stage};
 use bellwether_world::harness::{Harness, HarnessKind};
 use std::sync::Arc;
 
@@ -42,6 +42,15 @@ impl Session {
     /// Whether other work waits for the search of a new check.
     pub fn puts_check_first(&self) -> bool {
         self.is_due_for_edit() && self.has_open_check() && !self.is_nearly_quiet()
+    }
+
+    /// Whether the search of a new check goes on without graphs. Those of a large contract take as long as a thousand
+    /// transactions, and lead only to code that has not been reached.
+    pub(crate) fn defers_analysis(&self) -> bool {
+        let Some(edit) = &self.edit else { return false };
+        self.steering.is_large(self.harness.programs.id(self.harness.contract, Stage::Runtime))
+            && self.puts_check_first()
+            && (edit.is_reached() || edit.seconds() == 0)
     }
 
     /// Whether its edit has added or changed a check that has not failed yet.
@@ -132,8 +141,8 @@ impl Session {
             (is_shallow, SHALLOW),
             (is_behind, BEHIND),
             (!is_subject, INDIRECT),
-            (self.is_support(), MOCK),
-            (self.has_other_world(), INFERRED),
+            (self.role.is_support(), MOCK),
+            (self.role.has_other_world(), INFERRED),
         ];
         let factor: u64 = drawbacks.into_iter().filter(|(applies, _)| *applies).map(|(_, factor)| factor).product();
         // The longer a world has not broken a new check, the likelier another one does.

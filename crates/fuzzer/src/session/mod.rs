@@ -1,6 +1,6 @@
 //! The state shared by one contract's fuzzers: corpus, findings, seeds and store.
 
-mod analysis;
+pub mod archive;
 pub(super) mod call_records;
 pub mod callers;
 mod confirm;
@@ -11,9 +11,8 @@ pub mod edited_code;
 mod exchange_handle;
 pub mod findings;
 pub(super) mod fuzz_runs;
-mod hints;
+pub mod hints;
 pub(super) mod kept_states;
-mod load;
 mod model;
 pub mod new_checks;
 pub(super) mod panics;
@@ -22,22 +21,27 @@ mod put_away;
 mod reach_index;
 pub(super) mod rejections;
 pub mod remarks;
+pub mod role;
 mod samples;
 pub(super) mod seeds;
 pub mod sessions;
+pub mod settings;
 mod shared;
 mod shrink_queue;
 pub mod shrinks;
+pub mod steering;
 mod store_handle;
 pub(super) mod successes;
 pub(super) mod tallies;
+mod triage;
 pub(super) mod verdicts;
 pub(super) mod visits;
 pub mod worlds;
 
-pub use confirm::replay::expression;
 pub use confirm::{
     relatives::link_relatives,
+    replay::expression,
     retry::{link_worlds, retry_in_real_worlds},
 };
 pub use model::Session;
+pub use triage::Triage;

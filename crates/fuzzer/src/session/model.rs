@@ -3,24 +3,22 @@
 //! one, which shares everything but the findings.
 
 use super::{
-    call_records::CallRecords, edit::Edit, exchange_handle::ExchangeHandle, findings::Findings, fuzz_runs,
-    priority::Relevance, shared::SessionShared, shrink_queue::ShrinkQueue, store_handle::StoreHandle,
+    archive::Archive, call_records::CallRecords, edit::Edit, findings::Findings, fuzz_runs, priority::Relevance,
+    role::Role, settings::SearchSettings, shared::SessionShared, shrink_queue::ShrinkQueue, steering::Steering,
 };
 use crate::{
     event::{Event, EventSink},
-    options::QUIET_AFTER,
     target::Targets,
     techniques::Techniques,
 };
-use bellwether_analysis::lookahead::Lookahead;
 use bellwether_evm::{
     code::{CodeChange, Stage},
-    evm::Observation,
+    evm::{Observation, Outcome},
 };
 use bellwether_finding::Finding;
-use bellwether_oracle::oracle::{self, OracleSet, UserCheck, Violation, is_stated, traits};
+use bellwether_oracle::oracle::{self, OracleSet, Violation, is_stated};
 use bellwether_search::{
-    corpus::{Coverage, InheritedCorpus, MemoryAccount, ReplayQueue, Share, Shared, exchange::GoalPart},
+    corpus::{Coverage, InheritedCorpus, MemoryAccount, ReplayQueue, Share, Shared},
     tuning::Tuning,
 };
 use bellwether_source::{
@@ -36,7 +34,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{
         Arc, OnceLock, Weak,
-        atomic::{AtomicBool, AtomicU64, Ordering},
+        atomic::{AtomicBool, Ordering},
     },
 };
 
@@ -47,61 +45,58 @@ const QUIET_SHARE: u64 = 10;
 pub struct Session {
     /// The contract that is fuzzed, with its world.
     pub harness: Arc<Harness>,
+    pub generation: u64,
+    /// Whether the session runs an earlier build's code, because its file is not compiled in the current build.
+    pub is_outdated: bool,
+    /// The test contracts whose tests are its seeds.
+    pub suites: Vec<Arc<Harness>>,
+    pub settings: SearchSettings,
+    config: RwLock<Config>,
+
     /// The coverage of its code.
     pub coverage: Coverage,
     /// In the world of a test contract, the part of the coverage that the fuzzer's own calls reached.
     pub(super) own_coverage: Option<Coverage>,
     /// The targets in its code.
     pub targets: Arc<Targets>,
+    pub steering: Steering,
+    /// The edit that its targets come from.
+    pub edit: Option<Arc<Edit>>,
+    pub(crate) relevance: Relevance,
+
+    pub shared: Arc<SessionShared>,
     /// The memory that its corpus takes.
     pub meter: Arc<MemoryAccount>,
-    config: RwLock<Config>,
-    pub seed: u64,
-    pub techniques: Techniques,
-    pub tuning: Arc<Tuning>,
-    quiet_after: u64,
-    /// Whether the session only replays the stored corpus.
-    pub(crate) replays_only: bool,
-    pub generation: u64,
-    pub shared: Arc<SessionShared>,
-    /// Whether the session runs an earlier build's code, because its file is not compiled in the current build.
-    pub is_outdated: bool,
-    /// The test contracts whose tests are its seeds.
-    pub suites: Vec<Arc<Harness>>,
-    /// The successor session on the next build.
-    next: OnceLock<Arc<Session>>,
+    pub archive: Archive,
     pub findings: Findings,
     /// The findings that are still to be shrunk.
     pub shrinks: ShrinkQueue,
+
+    pub role: Role,
+    pub(super) links: Links,
+    pub(super) listener: EventSink,
     /// Whether the deployment failure was already reported for this build.
     has_reported_undeployable: AtomicBool,
-    /// Whether the contract is fuzzed in the world of a test contract as well.
-    has_other_world: AtomicBool,
-    /// The name of the test code that inherits the contract and is fuzzed in its place.
-    subclass: OnceLock<String>,
+}
+
+/// The other sessions that a session passes its findings to.
+#[derive(Default)]
+pub(super) struct Links {
+    /// The successor on the next build.
+    next: OnceLock<Arc<Session>>,
     /// For an inferred world, the sessions of its contract in the project's own worlds.
     pub(super) real_worlds: Mutex<Vec<Weak<Session>>>,
     /// For each file that defines its contract or a base, the inferred worlds of the contracts that are made of that file.
     pub(super) relatives: Mutex<BTreeMap<SourceId, Vec<Weak<Session>>>>,
     /// The project's files that define its contract and the bases.
     pub(super) own_files: OnceLock<BTreeSet<SourceId>>,
-    support: AtomicBool,
-    pub(super) tests_per_product: AtomicU64,
-    /// The lookahead analysis, with the version of its targets; dropped when the targets no longer guide the fuzzers.
-    pub(super) lookahead: Mutex<Option<(u64, Lookahead)>>,
-    pub(super) is_steering: AtomicBool,
-    pub(crate) relevance: Relevance,
-    /// The edit that its targets come from.
-    pub edit: Option<Arc<Edit>>,
-    /// Whether a finding is reported again while its shrinking goes on.
-    pub reports_improvements: bool,
-    /// Whether it records what the session after an edit needs in order to keep its states.
-    pub keeps_states: bool,
-    pub(super) listener: EventSink,
-    /// The handle to the corpus store.
-    pub(crate) part: Option<StoreHandle>,
-    /// The handle for corpus sync with other machines.
-    pub(crate) exchange: Option<ExchangeHandle>,
+}
+
+impl Links {
+    /// The contract's sessions in the project's own worlds, the most real first.
+    pub(super) fn real_worlds(&self) -> Vec<Arc<Session>> {
+        self.real_worlds.lock().iter().filter_map(Weak::upgrade).collect()
+    }
 }
 
 impl std::fmt::Debug for Session {
@@ -114,89 +109,58 @@ impl Session {
     /// A session without coverage, corpus or findings.
     pub fn new(harness: Arc<Harness>, config: Config, seed: u64, generation: u64, listener: EventSink) -> Self {
         let meter = MemoryAccount::new();
+        let targets = Arc::<Targets>::default();
         Self {
+            generation,
+            is_outdated: false,
+            suites: Vec::new(),
+            settings: SearchSettings::with_seed(seed),
+            config: RwLock::new(config),
             coverage: Coverage::new(harness.programs.clone(), meter.clone()),
             own_coverage: harness.observed_in().map(|_| Coverage::new(harness.programs.clone(), meter.clone())),
-            targets: Arc::default(),
-            meter,
-            harness,
-            config: RwLock::new(config),
-            seed,
-            techniques: Techniques::default(),
-            tuning: Arc::default(),
-            quiet_after: QUIET_AFTER,
-            replays_only: false,
-            generation,
+            steering: Steering::new(harness.clone(), targets.clone()),
+            targets,
+            edit: None,
+            relevance: Relevance::default(),
             shared: Arc::new(SessionShared::new(ReplayQueue::default())),
-            next: OnceLock::new(),
-            suites: Vec::new(),
-            is_outdated: false,
+            meter,
+            archive: Archive::new(harness.clone(), None, None),
             findings: Findings::default(),
             shrinks: ShrinkQueue::default(),
-            has_reported_undeployable: AtomicBool::new(false),
-            has_other_world: AtomicBool::new(false),
-            subclass: OnceLock::new(),
-            real_worlds: Mutex::default(),
-            relatives: Mutex::default(),
-            own_files: OnceLock::new(),
-            support: AtomicBool::new(false),
-            tests_per_product: AtomicU64::new(1),
-            lookahead: Mutex::default(),
-            is_steering: AtomicBool::new(false),
-            relevance: Relevance::default(),
-            edit: None,
-            reports_improvements: false,
-            keeps_states: false,
+            role: Role::default(),
+            links: Links::default(),
             listener,
-            part: None,
-            exchange: None,
+            has_reported_undeployable: AtomicBool::new(false),
+            harness,
         }
-    }
-
-    /// The objectives that this machine tries first: all of them, unless other machines fuzz the contract too.
-    pub(crate) fn goals_here(&self) -> GoalPart {
-        self.exchange.as_ref().map_or(GoalPart::ALL, ExchangeHandle::goals_here)
     }
 
     /// The session on the next build, which runs the same code: it has new source locations, settings and findings, and shares
     /// the rest.
     pub fn migrate_to(&self, harness: Arc<Harness>, config: Config, generation: u64) -> Self {
+        let targets = Arc::new(self.targets.migrate_to(&self.harness, &harness));
         Self {
+            generation,
+            is_outdated: false,
+            suites: Vec::new(),
+            settings: self.settings.clone(),
+            config: RwLock::new(config),
             coverage: self.coverage.migrate_to(harness.programs.clone()),
             own_coverage: self.own_coverage.as_ref().map(|own| own.migrate_to(harness.programs.clone())),
-            targets: Arc::new(self.targets.migrate_to(&self.harness, &harness)),
-            meter: self.meter.clone(),
-            part: self.part.as_ref().map(|part| part.migrate_to(&harness)),
-            exchange: self.exchange.as_ref().map(|exchange| exchange.migrate_to(&harness)),
-            harness,
-            config: RwLock::new(config),
-            seed: self.seed,
-            techniques: self.techniques,
-            tuning: self.tuning.clone(),
-            quiet_after: self.quiet_after,
-            replays_only: self.replays_only,
-            generation,
+            steering: self.steering.migrate_to(harness.clone(), targets.clone()),
+            targets,
+            edit: self.edit.clone(),
+            relevance: self.relevance.clone(),
             shared: self.shared.clone(),
-            next: OnceLock::new(),
-            suites: Vec::new(),
-            is_outdated: false,
+            meter: self.meter.clone(),
+            archive: self.archive.migrate_to(harness.clone()),
             findings: Findings::default(),
             shrinks: ShrinkQueue::default(),
-            has_reported_undeployable: AtomicBool::new(false),
-            has_other_world: AtomicBool::new(false),
-            subclass: OnceLock::new(),
-            real_worlds: Mutex::default(),
-            relatives: Mutex::default(),
-            own_files: OnceLock::new(),
-            support: AtomicBool::new(false),
-            tests_per_product: AtomicU64::new(1),
-            lookahead: Mutex::default(),
-            is_steering: AtomicBool::new(self.is_steering()),
-            relevance: self.relevance.clone(),
-            edit: self.edit.clone(),
-            reports_improvements: self.reports_improvements,
-            keeps_states: self.keeps_states,
+            role: Role::default(),
+            links: Links::default(),
             listener: self.listener.clone(),
+            has_reported_undeployable: AtomicBool::new(false),
+            harness,
         }
     }
 
@@ -223,39 +187,29 @@ impl Session {
         Self { relevance, ..self }
     }
 
-    /// Runs sequences beside the fuzzers, stopping at the first confirmed assertion failure. Returns whether there
-    /// was a failure.
-    pub fn probe(&self, sequences: &[Sequence]) -> bool {
-        if sequences.is_empty() {
-            return false;
+    /// Reuses the store files and sync state of the session before an edit.
+    #[must_use]
+    pub fn with_archive_of(self, before: &Self) -> Self {
+        let archive = before.archive.after_edit(self.harness.clone(), before.shared.has_evicted_coverage());
+        Self { archive, ..self }
+    }
+
+    /// Queues the saved corpus for its replay, unless it is loaded already.
+    pub fn load_entries(&self) {
+        self.archive.load_entries(&self.shared.replays);
+    }
+
+    /// Whether received sequences are waiting, which wakes an idle session.
+    pub fn has_received(&self) -> bool {
+        let Some(handle) = &self.archive.exchange else { return false };
+        !self.shared.replays.is_empty() || handle.has_record()
+    }
+
+    /// Deletes its confirmed findings, in the store too.
+    pub fn discard_findings(&self) {
+        for finding in self.take_findings() {
+            self.archive.release_finding(&finding.id);
         }
-        let (mut oracles, mut executor) = (self.oracles(), self.harness.executor());
-        executor.set_instruments(oracles.instruments());
-        sequences.iter().any(|sequence| {
-            let mut failed = None;
-            self.harness.run(&mut executor, sequence, |step| {
-                if let Some(length) = sequence.transactions.len().checked_sub(step.left).filter(|_| failed.is_none()) {
-                    if length > 0 {
-                        self.count();
-                    }
-                    let mut violations = oracles.judge(step.executor, step.outcome).into_iter();
-                    failed = violations
-                        .find(|violation| traits(violation.oracle).user_check == Some(UserCheck::Assertion))
-                        .map(|violation| (length, violation));
-                }
-            });
-            failed.is_some_and(|(length, violation)| {
-                let prefix =
-                    Sequence { setup: sequence.setup.clone(), transactions: sequence.transactions[..length].to_vec() };
-                self.claim(
-                    violation,
-                    None,
-                    true,
-                    || 0,
-                    || self.confirm(&mut oracles, &prefix, violation).unwrap_or(false),
-                )
-            })
-        })
     }
 
     /// Evicts entries and states over the memory bound; used when no fuzzer adds any.
@@ -266,44 +220,27 @@ impl Session {
     /// Sets the session that continues this one.
     pub fn hand_over(&self, next: Arc<Self>) {
         // The successor is set only once: a build has one session for each contract.
-        let _ = self.next.set(next);
+        let _ = self.links.next.set(next);
     }
 
     /// The session that continues this one on the newest build.
     pub fn successor(&self) -> Option<&Arc<Self>> {
-        let first = self.next.get();
-        std::iter::successors(first, |session| session.next.get()).last()
-    }
-
-    /// Merges findings and coverage that `before` produced after the hand-over.
-    pub(crate) fn catch_up(&self, before: &Self) {
-        self.replay(&before.take_findings());
-        self.targets.reach_covered(&self.coverage);
-        self.report_undeployable();
+        let first = self.links.next.get();
+        std::iter::successors(first, |session| session.links.next.get()).last()
     }
 
     /// Sets the enabled techniques.
     #[must_use]
-    pub fn with_techniques(self, techniques: Techniques) -> Self {
-        Self { techniques, ..self }
-    }
-
-    /// Sets the coverage plateau threshold, in transactions: see [`Options`](crate::Options).
-    #[must_use]
-    pub fn with_quiet_after(self, quiet_after: u64) -> Self {
-        Self { quiet_after, ..self }
-    }
-
-    /// Sets whether the session only replays its corpus, without fuzzing.
-    #[must_use]
-    pub fn with_replays_only(self, replays_only: bool) -> Self {
-        Self { replays_only, ..self }
+    pub fn with_techniques(mut self, techniques: Techniques) -> Self {
+        self.settings.techniques = techniques;
+        self
     }
 
     /// Sets the search parameters.
     #[must_use]
-    pub fn with_tuning(self, tuning: Tuning) -> Self {
-        Self { tuning: Arc::new(tuning), ..self }
+    pub fn with_tuning(mut self, tuning: Tuning) -> Self {
+        self.settings.tuning = Arc::new(tuning);
+        self
     }
 
     /// Sets the targets. Targets that are already covered, such as blocks unchanged since an earlier build, count as
@@ -311,7 +248,8 @@ impl Session {
     #[must_use]
     pub fn with_targets(self, targets: Targets) -> Self {
         targets.reach_covered(&self.coverage);
-        Self { targets: Arc::new(targets), ..self }
+        let targets = Arc::new(targets);
+        Self { steering: Steering::new(self.harness.clone(), targets.clone()), targets, ..self }
     }
 
     /// Applies new settings while fuzzers run, and updates the levels and suppressions of findings.
@@ -415,8 +353,8 @@ impl Session {
     /// Whether the session's plateau, whose length is given in transactions, `has_passed`. Coverage is slow to count, so the
     /// short plateau is tried before its condition.
     fn has_plateau(&self, has_passed: impl Fn(u64) -> bool) -> bool {
-        has_passed(self.quiet_after)
-            || has_passed(self.quiet_after / QUIET_SHARE) && (self.is_minor() || self.has_reached_everything())
+        has_passed(self.settings.quiet_after)
+            || has_passed(self.settings.quiet_after / QUIET_SHARE) && (self.is_minor() || self.has_reached_everything())
     }
 
     /// Whether the fuzzer is still working toward the required runs of a fuzz test.
@@ -435,7 +373,7 @@ impl Session {
 
     /// Whether the contract is a mock, or a test contract without call sequences.
     fn is_minor(&self) -> bool {
-        self.is_support()
+        self.role.is_support()
             || (self.harness.kind() == HarnessKind::Test && self.harness.calls.state_changing().is_empty())
     }
 
@@ -448,12 +386,6 @@ impl Session {
     /// Covered directions of the branches in the source of the contract.
     pub fn branches(&self) -> Share {
         self.coverage.alone().branches(self.harness.contract)
-    }
-
-    /// For a test contract, the number of test contracts per production contract, so that both groups get as many
-    /// turns.
-    pub(crate) fn tests_per_product(&self) -> u64 {
-        self.tests_per_product.load(Ordering::Relaxed)
     }
 
     /// Counts a panic of one of its fuzzers, and returns the number of panics so far.
@@ -486,25 +418,10 @@ impl Session {
     /// Why the contract cannot be deployed, if so, and which subclass runs its code instead.
     fn explain_undeployable(&self) -> Option<String> {
         let why = self.undeployable()?;
-        Some(match self.subclass.get() {
+        Some(match self.role.subclass() {
             Some(subclass) => format!("its code runs only in the tests' subclass `{subclass}`. On its own, {why}"),
             None => why.to_owned(),
         })
-    }
-
-    /// Records the name of the test code that inherits the contract and is fuzzed in its place.
-    pub fn set_subclass(&self, name: String) {
-        self.subclass.get_or_init(|| name);
-    }
-
-    /// Whether its contract is support code: a test, mock or example.
-    pub fn is_support(&self) -> bool {
-        self.support.load(Ordering::Relaxed)
-    }
-
-    /// Sets whether its contract is support code. Waiting tasks keep their rank.
-    pub(super) fn set_support(&self, support: bool) {
-        self.support.store(support, Ordering::Relaxed);
     }
 
     /// Whether there is anything to run: a function, or a check in the constructor.
@@ -538,20 +455,10 @@ impl Session {
         self.report_undeployable();
     }
 
-    /// Records that the contract is also fuzzed in a test's world, so that a failed deployment here is not reported.
-    pub fn set_has_other_world(&self) {
-        self.has_other_world.store(true, Ordering::Relaxed);
-    }
-
-    /// Whether the contract is also fuzzed in a world of the project's own.
-    pub fn has_other_world(&self) -> bool {
-        self.has_other_world.load(Ordering::Relaxed)
-    }
-
     /// Reports once for each build that the contract cannot be deployed, if so.
     pub fn report_undeployable(&self) {
         if let Some(why) = self.explain_undeployable().filter(|_| self.has_anything_to_run())
-            && !self.has_other_world()
+            && !self.role.has_other_world()
             && !self.has_reported_undeployable.swap(true, Ordering::Relaxed)
         {
             self.emit(Event::Undeployable { generation: self.generation, harness: self.harness.clone(), why });
@@ -561,9 +468,19 @@ impl Session {
     /// Adds an entry or a state of a fuzzer to the shared corpus, and updates the corpus store.
     pub(crate) fn share(&self, fuzzer: usize, shared: Shared) {
         if let Shared::Entry(entry) = &shared {
-            self.archive_entry(entry);
+            self.archive.add_entry(entry);
         }
         self.shared.share(fuzzer, shared, &self.meter);
+    }
+
+    /// The contracts, as `FILE:NAME`, whose upgrade validation the setup or a call skipped.
+    pub fn unvalidated(&self) -> BTreeSet<String> {
+        self.call_records().0.values().flat_map(|record| &record.unvalidated).cloned().collect()
+    }
+
+    /// Describes an outcome, with the names of custom errors.
+    pub(crate) fn describe_outcome(&self, outcome: &Outcome) -> String {
+        outcome.told_in_words(|selector| self.harness.build.error_name(selector).map(str::to_owned))
     }
 
     /// Sends an event.

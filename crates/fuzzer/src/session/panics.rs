@@ -24,7 +24,7 @@ impl Session {
     /// Records a panic that the caller reports. Returns whether it is the session's first.
     pub fn record_panic(&self, error: InternalError) -> bool {
         // A stored sequence that was being replayed would look redundant.
-        self.keep_unconfirmed();
+        self.archive.keep_unconfirmed();
         self.shared.first_panic.set(error).is_ok()
     }
 

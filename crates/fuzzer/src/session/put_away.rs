@@ -12,7 +12,7 @@ impl Session {
     pub fn put_away(&self) {
         self.shared.replays.drop_spare();
         self.shared.evict_spare(SPARE_BYTES);
-        *self.lookahead.lock() = None;
+        self.steering.put_away();
         let mut kept = self.shared.kept_states();
         // A migration that has begun is finished.
         if kept.change.take().is_some() {

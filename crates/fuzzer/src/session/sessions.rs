@@ -11,10 +11,7 @@ use bellwether_source::{
     project::{Config, Products},
 };
 use bellwether_world::harness::{Harness, HarnessKind, Key};
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, atomic::Ordering},
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 /// Sessions by the key of their harness.
 pub type Sessions = BTreeMap<Key, Arc<Session>>;
@@ -42,50 +39,47 @@ pub(super) fn stands_in_for_base(harness: &Harness, products: &Products) -> bool
     harness.build.is_test_heir(harness.contract) || is_deployed_subclass(harness, products)
 }
 
-impl Session {
-    /// The oracles that are off for the contract, if that leaves production code unchecked.
-    pub(crate) fn skipped_oracles(&self) -> Option<Skip> {
-        self.oracles_off_without_ast()
-            .or_else(|| self.oracles_off_for_wrapper())
-            .or_else(|| self.oracles_off_for_mock())
-    }
+/// The oracles that are off for the contract, if that leaves production code unchecked.
+pub(crate) fn skipped_oracles(session: &Session) -> Option<Skip> {
+    oracles_off_without_ast(session)
+        .or_else(|| oracles_off_for_wrapper(session))
+        .or_else(|| oracles_off_for_mock(session))
+}
 
-    fn oracles_off_without_ast(&self) -> Option<Skip> {
-        let contract = self.harness.compiled();
-        if self.harness.build.semantics().definition_of(contract).exists() {
-            return None;
-        }
-        let (major, minor, patch) = (contract.solc.major, contract.solc.minor, contract.solc.patch);
-        let reason = format!(
-            "solc {major}.{minor}.{patch} gives no syntax tree, so overflows, storage collisions and annotations were not checked, and \
-             a failed `assert` may not be told from the compiler's checks"
-        );
-        Some(Skip::new(Skip::PARTLY_CHECKED, reason, "compile it with solc 0.4.12 or later"))
+fn oracles_off_without_ast(session: &Session) -> Option<Skip> {
+    let contract = session.harness.compiled();
+    if session.harness.build.semantics().definition_of(contract).exists() {
+        return None;
     }
+    let (major, minor, patch) = (contract.solc.major, contract.solc.minor, contract.solc.patch);
+    let reason = format!(
+        "solc {major}.{minor}.{patch} gives no syntax tree, so overflows, storage collisions and annotations were not checked, and \
+         a failed `assert` may not be told from the compiler's checks"
+    );
+    Some(Skip::new(Skip::PARTLY_CHECKED, reason, "compile it with solc 0.4.12 or later"))
+}
 
-    fn oracles_off_for_wrapper(&self) -> Option<Skip> {
-        let build = &self.harness.build;
-        let base = &build.contract(build.only_wrapped_by(self.harness.contract)?).name;
-        let reason = format!(
-            "`{base}` is abstract and runs only in a generated wrapper, so no oracle looked for theft, reentrancy or other attacks"
-        );
-        Some(Skip::new(Skip::PARTLY_CHECKED, reason, "inherit it in a contract, or in a mock in a test file"))
-    }
+fn oracles_off_for_wrapper(session: &Session) -> Option<Skip> {
+    let build = &session.harness.build;
+    let base = &build.contract(build.only_wrapped_by(session.harness.contract)?).name;
+    let reason = format!(
+        "`{base}` is abstract and runs only in a generated wrapper, so no oracle looked for theft, reentrancy or other attacks"
+    );
+    Some(Skip::new(Skip::PARTLY_CHECKED, reason, "inherit it in a contract, or in a mock in a test file"))
+}
 
-    /// The oracles that are off because a name or folder marks the contract as support code.
-    fn oracles_off_for_mock(&self) -> Option<Skip> {
-        let config = self.is_support().then(|| self.config())?;
-        let (file, name) = self.harness.build.qualified_name(self.harness.contract);
-        let marker = config.products().support(file, name).unwrap_or(name);
-        let off =
-            Vec::from_iter(sampled().map(|oracle| oracle.meta().id).filter(|id| config.looks_for(id))).join("`, `");
-        let mut reason = format!("`{marker}` suggests a test, a mock or an example, so `{off}` did not run");
-        if config.looks_for(LAYOUT_CHANGE) && Layout::is_upgradeable(&self.harness.build, self.harness.contract) {
-            reason += ", and its layout was compared with no other contract or deployment";
-        }
-        (!off.is_empty())
-            .then(|| Skip::new(Skip::PARTLY_CHECKED, reason, "add its file to `include` if it is production code"))
+/// The oracles that are off because a name or folder marks the contract as support code.
+fn oracles_off_for_mock(session: &Session) -> Option<Skip> {
+    let config = session.role.is_support().then(|| session.config())?;
+    let (file, name) = session.harness.build.qualified_name(session.harness.contract);
+    let marker = config.products().support(file, name).unwrap_or(name);
+    let off = Vec::from_iter(sampled().map(|oracle| oracle.meta().id).filter(|id| config.looks_for(id))).join("`, `");
+    let mut reason = format!("`{marker}` suggests a test, a mock or an example, so `{off}` did not run");
+    if config.looks_for(LAYOUT_CHANGE) && Layout::is_upgradeable(&session.harness.build, session.harness.contract) {
+        reason += ", and its layout was compared with no other contract or deployment";
     }
+    (!off.is_empty())
+        .then(|| Skip::new(Skip::PARTLY_CHECKED, reason, "add its file to `include` if it is production code"))
 }
 
 /// Marks the sessions on support code, such as mocks and examples, unless a project has nothing else. Gives tests their share.
@@ -103,8 +97,8 @@ pub fn rank_support(sessions: &Sessions, config: &Config) {
     let production =
         of_kind(HarnessKind::Contract).filter(|(key, it)| it.has_anything_to_run() && !is_support(key, it));
     let ratio = of_kind(HarnessKind::Test).count().checked_div(production.count()).unwrap_or(1).max(1);
-    of_kind(HarnessKind::Test).for_each(|(_, test)| test.tests_per_product.store(ratio as u64, Ordering::Relaxed));
+    of_kind(HarnessKind::Test).for_each(|(_, test)| test.role.set_tests_per_product(ratio as u64));
     for (key, session) in sessions {
-        session.set_support(has_product && is_support(key, session));
+        session.role.set_support(has_product && is_support(key, session));
     }
 }

@@ -21,7 +21,7 @@ use std::{
         Arc, OnceLock,
         atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
     },
-    time::{Duration, Instant},
+    time::Instant,
 };
 
 /// A quiet session has run at least this many times the transactions that it took to reach its last new coverage or
@@ -55,8 +55,6 @@ pub struct SessionShared {
     novelty: AtomicU64,
     panics: AtomicUsize,
     pub(super) first_panic: OnceLock<InternalError>,
-    /// The time spent on lookahead analysis, in nanoseconds.
-    looked: AtomicU64,
     pub started: Instant,
     /// How calls ended.
     pub(crate) call_records: Mutex<CallRecords>,
@@ -93,7 +91,6 @@ impl SessionShared {
             novelty: AtomicU64::new(0),
             panics: AtomicUsize::new(0),
             first_panic: OnceLock::new(),
-            looked: AtomicU64::new(0),
             started: Instant::now(),
             call_records: Mutex::default(),
             succeeded_functions: Mutex::default(),
@@ -209,15 +206,6 @@ impl SessionShared {
     /// Whether its fuzzers panicked so often that it is no longer fuzzed.
     pub(crate) fn is_abandoned(&self) -> bool {
         self.panics() > MAX_PANICS
-    }
-
-    /// Adds time spent on lookahead analysis.
-    pub(super) fn count_lookahead(&self, time: Duration) {
-        self.looked.fetch_add(time.as_nanos() as u64, Ordering::Relaxed);
-    }
-
-    pub(super) fn lookahead_time(&self) -> Duration {
-        Duration::from_nanos(self.looked.load(Ordering::Relaxed))
     }
 
     pub(crate) fn is_undeployable(&self) -> bool {

@@ -7,10 +7,12 @@ use super::{
     model::Session,
     shrink_queue::{Condition, Job},
 };
-use crate::work::Meter;
+use crate::{session::triage::Triage, work::Meter};
 use alloy_primitives::U256;
 use bellwether_evm::evm::Executor;
-use bellwether_finding::{self as finding, Finding, Shrinker};
+use bellwether_finding::{
+    Finding, Shrinker, {self as finding},
+};
 use bellwether_fork::budget::{self, Interrupted, catch};
 use bellwether_oracle::{
     attack::{ID_BITS, numbers},
@@ -42,7 +44,7 @@ const EXAMPLE_CALLS: usize = 24;
 pub fn shrunk(finding: &Finding, config: &Config) -> Arc<Finding> {
     let (finding, no_events) = (Arc::new(finding.clone()), Arc::new(|_| ()));
     let session = Arc::new(Session::new(finding.harness.clone(), config.clone(), finding.discovery.seed, 0, no_events));
-    session.publish(finding.clone());
+    Triage::of(&session).publish(finding.clone());
     let (mut shrinks, mut executor) = (Shrinks::new(session.clone()), finding.harness.executor());
     while !shrinks.run(&mut executor, &|| false).done {}
     session.findings.get(&finding.violation).unwrap_or(finding)
@@ -101,7 +103,7 @@ impl Shrinks {
                     slice.done = true;
                     break;
                 };
-                self.session.recheck(&old);
+                Triage::of(&self.session).recheck(&old);
                 self.session.shrinks.finish_recheck();
                 slice.transactions += SLICE;
                 continue;
@@ -114,10 +116,11 @@ impl Shrinks {
                 Some(Ok(Some(again))) => self.session.shrinks.put_back(again),
                 Some(Err(Interrupted)) => self.session.shrinks.put_back(job),
                 None => {
-                    if self.session.reports_improvements && job.gas >= job.reported_at + REPORT_GAS && !stop() {
+                    if self.session.settings.reports_improvements && job.gas >= job.reported_at + REPORT_GAS && !stop()
+                    {
                         job.reported_at = job.gas;
                         if let Some(shorter) = self.best_of(&job) {
-                            self.session.improve(shorter);
+                            Triage::of(&self.session).improve(shorter);
                         }
                     }
                     self.session.shrinks.put_back(job);
@@ -132,7 +135,7 @@ impl Shrinks {
     pub fn report_best(&mut self) {
         for job in self.session.shrinks.drain() {
             if let Some(shorter) = self.best_of(&job) {
-                self.session.replace_by_shorter(shorter);
+                Triage::of(&self.session).replace_by_shorter(shorter);
             }
             self.session.shrinks.put_back(job);
         }
@@ -142,16 +145,17 @@ impl Shrinks {
     fn best_of(&mut self, job: &Job) -> Option<Finding> {
         let best = job.shrinker.best();
         let reported = self.session.findings.get(&job.first.violation).filter(|reported| reported.sequence != *best)?;
-        catch(|| self.session.claimed(&mut self.oracles, &reported, best)).ok()?.ok()
+        catch(|| Triage::of(&self.session).claimed(&mut self.oracles, &reported, best)).ok()?.ok()
     }
 
     /// Reports a finding's shrunk sequence. If triage rejects it, returns a job that shrinks the original again and
     /// triages each candidate.
     fn finish(&mut self, executor: &mut Executor, job: &Job) -> Option<Job> {
         let original = self.session.findings.get(&job.first.violation)?;
-        let shorter = self.session.claimed(&mut self.oracles, &original, job.shrinker.best());
+        let shorter = Triage::of(&self.session).claimed(&mut self.oracles, &original, job.shrinker.best());
         if let Err(unproven) = &shorter
-            && self.session.confirm_referral(&mut self.oracles, job.shrinker.best(), unproven) == Some(true)
+            && Triage::of(&self.session).confirm_referral(&mut self.oracles, job.shrinker.best(), unproven)
+                == Some(true)
         {
             // The smaller amounts need no privilege, and that finding replaces this one.
             return None;
@@ -162,10 +166,14 @@ impl Shrinks {
             return Some(Job { first, shrinker, condition: Condition::Claimed, gas: 0, reported_at: 0, ..*job });
         }
         let shrunk = Finding { shrunk: true, ..shorter.unwrap_or_else(|_| Finding::clone(&original)) };
-        self.session.replace_by_shorter(self.session.made_ordinary(&mut self.oracles, executor, &shrunk));
+        Triage::of(&self.session).replace_by_shorter(Triage::of(&self.session).made_ordinary(
+            &mut self.oracles,
+            executor,
+            &shrunk,
+        ));
         // Shrinking may have fitted the calls to invented arguments.
-        self.session.retry(&[&shrunk, &job.first]);
-        self.session.try_on_relatives(&shrunk);
+        Triage::of(&self.session).retry(&[&shrunk, &job.first]);
+        Triage::of(&self.session).try_on_relatives(&shrunk);
         None
     }
 
@@ -194,7 +202,7 @@ impl Shrinks {
             slice.transactions += SLICE / CLAIMS;
             let original = session.findings.get(violation);
             Some(original.is_some_and(|original| {
-                original.sequence == *candidate || session.as_good_as(oracles, &original, candidate).is_ok()
+                original.sequence == *candidate || Triage::of(session).as_good_as(oracles, &original, candidate).is_ok()
             }))
         };
         let ended = shrinker.run(harness, |candidate| catch(|| holds(candidate)).ok().flatten());
@@ -203,7 +211,7 @@ impl Shrinks {
     }
 }
 
-impl Session {
+impl Triage<'_> {
     /// A shrunk finding with [ordinary](finding::ordinary) accounts and numbers, as far as triage accepts them.
     pub(super) fn made_ordinary(&self, oracles: &mut OracleSet, executor: &mut Executor, shrunk: &Finding) -> Finding {
         let is_short = shrunk.sequence.transactions.len() <= EXAMPLE_CALLS;
@@ -212,13 +220,13 @@ impl Session {
         }
         let mut checkpoints = Checkpoints::default();
         let mut gas = 0;
-        let example = finding::ordinary(&self.harness, &shrunk.sequence, |candidate| {
+        let example = finding::ordinary(&self.session.harness, &shrunk.sequence, |candidate| {
             let count = |used| {
                 gas += used;
                 if gas < SLICE_GAS { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             };
             let shown = (candidate, &shrunk.violation);
-            finding::shows_while(&self.harness, executor, oracles, &mut checkpoints, shown, count) == Some(true)
+            finding::shows_while(&self.session.harness, executor, oracles, &mut checkpoints, shown, count) == Some(true)
         });
         self.claimed(oracles, shrunk, &example).map_or_else(|_| shrunk.clone(), |it| Finding { shrunk: true, ..it })
     }

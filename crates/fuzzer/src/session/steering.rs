@@ -1,20 +1,58 @@
-//! A session's lookahead analysis, which follows its open targets.
+//! [`Steering`] is a session's lookahead analysis, which follows its open targets.
 
-use super::model::Session;
-use crate::target::At;
+use crate::target::{At, Targets};
 use bellwether_analysis::lookahead::Lookahead;
 use bellwether_evm::code::{ProgramId, Stage};
-use bellwether_world::harness::HarnessKind;
+use bellwether_search::tuning::Tuning;
+use bellwether_world::harness::{Harness, HarnessKind};
+use parking_lot::Mutex;
 use std::{
     collections::BTreeSet,
-    sync::atomic::Ordering,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, AtomicU64, Ordering},
+    },
     time::{Duration, Instant},
 };
 
 /// The blocks of a large program. Heuristic.
 const LARGE: u64 = 512;
 
-impl Session {
+pub struct Steering {
+    harness: Arc<Harness>,
+    targets: Arc<Targets>,
+    /// The analysis, with the version of its targets; dropped when the targets no longer guide the fuzzers.
+    lookahead: Mutex<Option<(u64, Lookahead)>>,
+    is_steering: AtomicBool,
+    /// The nanoseconds spent on the analysis, by all sessions on the same code.
+    time: Arc<AtomicU64>,
+}
+
+impl Steering {
+    pub(super) fn new(harness: Arc<Harness>, targets: Arc<Targets>) -> Self {
+        Self {
+            harness,
+            targets,
+            lookahead: Mutex::default(),
+            is_steering: AtomicBool::new(false),
+            time: Arc::default(),
+        }
+    }
+
+    /// Continues on the next build, which runs the same code.
+    pub(super) fn migrate_to(&self, harness: Arc<Harness>, targets: Arc<Targets>) -> Self {
+        Self {
+            is_steering: AtomicBool::new(self.is_steering()),
+            time: self.time.clone(),
+            ..Self::new(harness, targets)
+        }
+    }
+
+    /// Frees the analysis. The next query makes it again.
+    pub(super) fn put_away(&self) {
+        *self.lookahead.lock() = None;
+    }
+
     /// Queries the lookahead analysis for the targets that are open now.
     pub(crate) fn look_ahead<T>(&self, ask: impl FnOnce(&mut Lookahead) -> T) -> T {
         let _phase = tracing::trace_span!(target: "phase", "analysis").entered();
@@ -32,13 +70,17 @@ impl Session {
         if !self.targets.guide() {
             *kept = None;
         }
-        self.shared.count_lookahead(started.elapsed());
+        self.count_time(started);
         answer
     }
 
     /// The time spent on lookahead analysis.
-    pub fn lookahead_time(&self) -> Duration {
-        self.shared.lookahead_time()
+    pub fn time(&self) -> Duration {
+        Duration::from_nanos(self.time.load(Ordering::Relaxed))
+    }
+
+    fn count_time(&self, started: Instant) {
+        self.time.fetch_add(started.elapsed().as_nanos() as u64, Ordering::Relaxed);
     }
 
     /// Marks a target as unreachable if the graphs for guidance show that no call can reach it.
@@ -49,12 +91,12 @@ impl Session {
         });
     }
 
-    /// Whether enough transactions have run to pay for precise graphs. Large code waits longer while an edit is being searched.
-    pub(crate) fn are_proofs_due(&self) -> bool {
+    /// The transactions that pay for precise graphs. Large code waits longer while an edit is being searched.
+    pub(crate) fn proofs_due_after(&self, tuning: &Tuning) -> u64 {
         let programs = &self.harness.programs;
         let blocks = programs.get(programs.id(self.harness.contract, Stage::Runtime)).code_blocks().len() as u64;
         let waits = if self.targets.guide() { 1 + blocks / LARGE } else { 1 };
-        self.executions() > self.tuning.late_proofs.saturating_mul(waits)
+        tuning.late_proofs.saturating_mul(waits)
     }
 
     /// Decides the open targets and these blocks by precise graphs, and returns the unreachable blocks. `None` if `stop` ended that.
@@ -74,21 +116,12 @@ impl Session {
             self.targets.prove(&mut is_reachable);
         }
         let unreachable = blocks.iter().copied().filter(|at| !is_reachable(*at)).collect();
-        self.shared.count_lookahead(started.elapsed());
+        self.count_time(started);
         (!is_stopped).then_some(unreachable)
     }
 
-    /// Whether the search of a new check goes on without graphs. Those of a large contract take as long as a thousand
-    /// transactions, and lead only to code that has not been reached.
-    pub(crate) fn defers_analysis(&self) -> bool {
-        let Some(edit) = &self.edit else { return false };
-        self.is_large(self.harness.programs.id(self.harness.contract, Stage::Runtime))
-            && self.puts_check_first()
-            && (edit.is_reached() || edit.seconds() == 0)
-    }
-
     /// Lets the analysis order objectives. Until then it does not run, so that tests and the corpus do not wait for it.
-    pub(crate) fn start_steering(&self) {
+    pub(crate) fn start(&self) {
         self.is_steering.store(true, Ordering::Relaxed);
     }
 
@@ -105,7 +138,7 @@ impl Session {
         let (harness, contract) = (&self.harness, self.harness.programs.get(program).contract);
         self.is_large(program)
             && match harness.suite() {
-                Some(suite) => std::sync::Arc::ptr_eq(suite, harness.build.contract(contract)),
+                Some(suite) => Arc::ptr_eq(suite, harness.build.contract(contract)),
                 None => harness.kind() == HarnessKind::Test && contract == harness.contract,
             }
     }

@@ -7,7 +7,7 @@ use std::sync::{Arc, atomic::AtomicBool};
 /// A session's part of the corpus store.
 #[derive(Debug)]
 pub(crate) struct StoreHandle {
-    pub(crate) archive: Arc<CorpusStore>,
+    pub(crate) store: Arc<CorpusStore>,
     pub(crate) key: Key,
     /// Whether loaded files that are not saved again are deleted once all of them were replayed. Shared by all sessions on the
     /// same code.
@@ -16,8 +16,8 @@ pub(crate) struct StoreHandle {
 }
 
 impl StoreHandle {
-    pub(crate) fn new(archive: Arc<CorpusStore>, harness: &Harness) -> Self {
-        Self { archive, key: harness.key(), prunes: Arc::default(), has_unloaded_entries: Arc::default() }
+    pub(crate) fn new(store: Arc<CorpusStore>, harness: &Harness) -> Self {
+        Self { store, key: harness.key(), prunes: Arc::default(), has_unloaded_entries: Arc::default() }
     }
 
     /// The handle for the same contract on a new build, where it may have another name or file.
@@ -25,7 +25,7 @@ impl StoreHandle {
         let next = Self {
             prunes: self.prunes.clone(),
             has_unloaded_entries: self.has_unloaded_entries.clone(),
-            ..Self::new(self.archive.clone(), harness)
+            ..Self::new(self.store.clone(), harness)
         };
         next.take_files_of(self);
         next
@@ -33,7 +33,7 @@ impl StoreHandle {
 
     pub(crate) fn take_files_of(&self, before: &Self) {
         if self.key != before.key {
-            self.archive.rename(&before.key, &self.key);
+            self.store.rename(&before.key, &self.key);
         }
     }
 }

@@ -301,7 +301,7 @@ impl Results<'_> {
             return Some(session.given_up().map_or_else(|| Skip::pending(TOO_SHORT, ""), not_run));
         }
         if record.given_up == record.calls {
-            if session.keeps_states && record.calls < FEW_REJECTS && !session.is_over() {
+            if session.settings.keeps_states && record.calls < FEW_REJECTS && !session.is_over() {
                 return Some(Skip::pending(TOO_SHORT, ""));
             }
             let why = "`vm.assume` rejected every input; use `bound`, or allow more `--executions` or `--seconds`";

@@ -77,7 +77,7 @@ impl<'a> Worlds<'a> {
             succeeded: self.succeeded(),
             trial_runs: self.sum(|session| session.shared.trial_runs()),
             given_up: self.given_up(),
-            support: first.is_support(),
+            support: first.role.is_support(),
             paths: self.0.iter().map(|session| session.path_count()).sum(),
             branches: source_branches(&first.harness, &reached),
             instructions: reached.instructions(contract),
@@ -102,7 +102,7 @@ impl<'a> Worlds<'a> {
                 }
             }
         }
-        let lookahead = self.0.iter().map(|session| session.lookahead_time()).sum();
+        let lookahead = self.0.iter().map(|session| session.steering.time()).sum();
         TargetReport { harness: self.first().harness.clone(), targets, lookahead }
     }
 

@@ -3,6 +3,9 @@
 use super::{lineage::Lineage, turn::Rebase};
 use crate::campaign::suite_choice;
 use bellwether_evm::code::CodeChange;
+use bellwether_fuzzer::Triage;
+use bellwether_fuzzer::session::archive::Archive;
+use bellwether_fuzzer::session::settings::SearchSettings;
 use bellwether_fuzzer::{
     Options, Session, Targets,
     coverage::variables::annotation_targets,
@@ -23,17 +26,19 @@ impl Rebase<'_> {
         let (session, before, findings) = match lineage {
             Lineage::Same(before) => {
                 let session = before.migrate_to(harness, self.config.clone(), self.generation);
-                let findings = [before.with_undecided(&before.take_findings()), self.take_postponed(&before)].concat();
+                let findings =
+                    [Triage::of(&before).with_undecided(&before.take_findings()), self.take_postponed(&before)]
+                        .concat();
                 (session, Some(before), findings)
             }
             Lineage::Restored(restored, before) => {
                 let session = self.seeded(restored.migrate_to(harness, self.config.clone(), self.generation));
-                before.iter().for_each(|before| session.take_files_of(before));
+                before.iter().for_each(|before| session.archive.take_files_of(&before.archive));
                 // The restored session's findings apply again, even if the build in between fixed them.
                 self.record_other_world(&session);
-                let mut findings = restored.with_undecided(&restored.findings());
+                let mut findings = Triage::of(&restored).with_undecided(&restored.findings());
                 let is_restored = |old: &Arc<Earlier>| findings.iter().any(|known| known.saved.id == old.saved.id);
-                let in_between = before.iter().flat_map(|before| before.with_undecided(&before.findings()));
+                let in_between = before.iter().flat_map(|before| Triage::of(before).with_undecided(&before.findings()));
                 let in_between = Vec::from_iter(in_between.filter(|old| !is_restored(old)));
                 findings.extend(in_between);
                 self.replay_or_postpone(&session, findings, true);
@@ -44,7 +49,8 @@ impl Rebase<'_> {
             }
             Lineage::Changed(before) => {
                 let session = self.replacing(&before, harness);
-                let findings = [before.with_undecided(&before.findings()), self.take_postponed(&before)].concat();
+                let findings =
+                    [Triage::of(&before).with_undecided(&before.findings()), self.take_postponed(&before)].concat();
                 // An early session must not take the place of the one that an undo restores.
                 self.ended.entry(before.harness.key()).or_insert(before);
                 (session, None, findings)
@@ -54,7 +60,7 @@ impl Rebase<'_> {
                 let session = self.seeded(session);
                 // Only the session that produced these findings reports them as fixed.
                 self.record_other_world(&session);
-                session.replay_earlier(&Earlier::all(&findings, true));
+                Triage::of(&session).replay_earlier(&Earlier::all(&findings, true));
                 return session;
             }
             Lineage::New => (self.loading(harness, Vec::new()), None, Vec::new()),
@@ -91,7 +97,8 @@ impl Rebase<'_> {
         } else {
             targets(&self.options, before, &harness, &change)
         };
-        let mut session = self.fresh(harness).with_earlier(before, &change).with_replays(replays).with_part_of(before);
+        let mut session =
+            self.fresh(harness).with_earlier(before, &change).with_replays(replays).with_archive_of(before);
         *session.shared.reach() = reach;
         *session.shared.rejections() =
             before.shared.rejections().rebased(&before.harness, &session.harness, &change, &adaptation);
@@ -100,7 +107,7 @@ impl Rebase<'_> {
         }
         let targets = self.with_annotations(targets, &session.harness);
         let session = session.with_targets(targets).with_relevance(relevance);
-        if session.keeps_states && Arc::ptr_eq(&session.harness.build, self.build) {
+        if session.settings.keeps_states && Arc::ptr_eq(&session.harness.build, self.build) {
             if let Some(edit) = &session.edit {
                 edit.add_checks(NewCheck::all(&session.harness, &change));
             }
@@ -122,7 +129,7 @@ impl Rebase<'_> {
     /// Records whether a session's contract is also fuzzed in another world.
     fn record_other_world(&self, session: &Session) {
         if session.harness.observed_in().is_none() && self.made.contains(&session.harness.contract) {
-            session.set_has_other_world();
+            session.role.set_has_other_world();
         }
         if !session.is_outdated {
             self.record_subclass(session);
@@ -131,13 +138,14 @@ impl Rebase<'_> {
 
     /// A session on a contract that is new in this process: it starts from the corpus store and this corpus.
     fn loading(&mut self, harness: Arc<Harness>, corpus: Vec<Sequence>) -> Session {
-        let session = self.fresh(harness).with_archive(self.options.archive.as_ref());
-        let mut session = session.with_exchange(self.options.exchange.as_ref());
-        let mut kept = if session.keeps_states { session.load_findings() } else { session.load_corpus() };
+        let mut session = self.fresh(harness.clone());
+        session.archive = Archive::new(harness, self.options.archive.as_ref(), self.options.exchange.as_ref());
+        let mut kept =
+            if session.settings.keeps_states { session.archive.load_findings() } else { session.archive.load_corpus() };
         kept.sequences.extend(corpus);
-        kept.sequences.splice(..0, session.replay_kept(&kept.findings));
+        kept.sequences.splice(..0, Triage::of(&session).replay_kept(&kept.findings));
         if kept.sequences.is_empty() {
-            session.prune_unconfirmed(true);
+            session.archive.prune_unconfirmed(true);
         }
         let targets = self.edited_in(&session.harness).unwrap_or_else(|| self.options.targets_of(&session.harness));
         let is_beside_targets = !self.options.targets.is_empty() && targets.is_empty();
@@ -171,10 +179,15 @@ impl Rebase<'_> {
     fn fresh(&self, harness: Arc<Harness>) -> Session {
         let listener = self.campaign.listener.clone();
         let mut session = Session::new(harness, self.config.clone(), self.options.seed, self.generation, listener);
-        session.reports_improvements = self.campaign.reports_improvements;
-        session.keeps_states = self.campaign.keeps_states;
-        let session = session.with_techniques(self.options.techniques).with_quiet_after(self.options.quiet_after);
-        session.with_replays_only(self.options.replays_only)
+        session.settings = SearchSettings {
+            techniques: self.options.techniques,
+            quiet_after: self.options.quiet_after,
+            replays_only: self.options.replays_only,
+            reports_improvements: self.campaign.reports_improvements,
+            keeps_states: self.campaign.keeps_states,
+            ..session.settings
+        };
+        session
     }
 }
 

@@ -3,6 +3,7 @@
 use super::turn::Rebase;
 use bellwether_finding::{Discovery, flipped_findings};
 use bellwether_fork::panics::Activity;
+use bellwether_fuzzer::Triage;
 use bellwether_fuzzer::session::sessions::Sessions;
 use bellwether_world::{harness::Key, world::recorded::Flip};
 use std::{collections::BTreeMap, sync::Arc};
@@ -22,10 +23,10 @@ impl Rebase<'_> {
             for (key, flips) in by_session {
                 let session = &sessions[key];
                 let elapsed = Some(session.shared.started.elapsed());
-                let discovery = Discovery { seed: session.seed, executions: session.executions(), elapsed };
+                let discovery = Discovery { seed: session.settings.seed, executions: session.executions(), elapsed };
                 let findings = || flipped_findings(&history, &flips, &session.harness, discovery);
                 for finding in session.contain(Activity::Replaying, findings).into_iter().flatten() {
-                    session.publish(Arc::new(finding.under(self.config)));
+                    Triage::of(session).publish(Arc::new(finding.under(self.config)));
                 }
             }
         }

@@ -52,8 +52,8 @@ impl Rebase<'_> {
         // The rebase opens it again after a panic, and reports that.
         let Ok(session) = contain(|| self.session(harness, lineage)) else { return };
         let Some(fuzzer) = task::fuzzer(&session) else { return };
-        if before.has_other_world() {
-            session.set_has_other_world();
+        if before.role.has_other_world() {
+            session.role.set_has_other_world();
         }
         self.campaign.pool.bring_to_foreground();
         // The tasks of the old build are parked by now.
@@ -74,7 +74,7 @@ impl Rebase<'_> {
             let harness = &session.harness;
             let contract = self.build.find_contract(&key.file, &key.name);
             harness.kind() == HarnessKind::Contract
-                && !session.is_support()
+                && !session.role.is_support()
                 && harness.proxied().is_none()
                 && harness.recorded().is_none()
                 && key.suite.as_ref().is_none_or(|(file, name)| self.build.find_contract(file, name).is_some())

@@ -4,6 +4,7 @@ use super::turn::Rebase;
 use crate::campaign::{model::Campaign, planning::Planned, recordings::lacks_code, seed_sources::SeedSources};
 use bellwether_evm::code::{CodeChange, ContractLineage};
 use bellwether_finding::Finding;
+use bellwether_fuzzer::coverage::survey::fork_gaps;
 use bellwether_fuzzer::{Session, session::sessions::Sessions};
 use bellwether_source::compile::{ContractId, wrapped_file};
 use bellwether_world::{
@@ -137,11 +138,11 @@ impl Rebase<'_> {
             renamed.load_entries();
         }
         let is_same = |session: &&Arc<Session>| {
-            session.seed == self.options.seed
-                && session.techniques == self.options.techniques
+            session.settings.seed == self.options.seed
+                && session.settings.techniques == self.options.techniques
                 && session.first_panic().is_none()
                 && !session.has_wrong_state()
-                && session.fork_gaps().is_empty()
+                && fork_gaps(session).is_empty()
                 && !Campaign::switches_on(&session.config(), self.config)
                 && harness.runs_the_same(&session.harness)
         };

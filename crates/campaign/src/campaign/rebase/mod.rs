@@ -30,6 +30,7 @@ use super::{
 };
 use crate::pool::task;
 use bellwether_finding::distinct;
+use bellwether_fuzzer::Triage;
 use bellwether_fuzzer::{
     Event, Session,
     session::{
@@ -239,7 +240,7 @@ impl Rebase<'_> {
                 sessions.extend(self.contained_session(harness, lineage).map(|session| (key, session)));
             } else {
                 let postponed = self.take_postponed(&session);
-                self.report_fixed(session.replay_earlier(&postponed));
+                self.report_fixed(Triage::of(&session).replay_earlier(&postponed));
                 if session.findings().iter().all(|finding| self.is_dispensable(finding)) {
                     session.discard_findings();
                 }

@@ -4,6 +4,7 @@
 use super::turn::{Postponed, Rebase};
 use bellwether_finding::Finding;
 use bellwether_fork::budget::Budget;
+use bellwether_fuzzer::Triage;
 use bellwether_fuzzer::{
     Session,
     session::{
@@ -28,9 +29,9 @@ impl Rebase<'_> {
                 || self.is_duplicate(finding)
                 || !is_stated(oracle) && !self.edited_code(&finding.harness).contains((place.source, place.span))
         });
-        self.report_fixed(session.replay_earlier(&urgent));
+        self.report_fixed(Triage::of(session).replay_earlier(&urgent));
         if !findings.is_empty() {
-            session.await_replay_of(&findings);
+            Triage::of(session).await_replay_of(&findings);
             self.postponed.push(Postponed { session: session.clone(), findings });
         }
     }
@@ -50,7 +51,7 @@ impl Rebase<'_> {
             let is_duplicate =
                 |old: &Arc<Earlier>| old.finding.as_ref().is_some_and(|finding| self.is_duplicate(finding));
             let (duplicates, others): (Vec<_>, Vec<_>) = findings.into_iter().partition(is_duplicate);
-            let fixed = self.planning.in_turn(Budget::default(), || session.replay_earlier(&others));
+            let fixed = self.planning.in_turn(Budget::default(), || Triage::of(&session).replay_earlier(&others));
             self.report_fixed(fixed.unwrap_or_default());
             later.push((session, duplicates));
         }
@@ -60,11 +61,11 @@ impl Rebase<'_> {
                 if self.has_confirmed_twin(&old, &session, sessions) {
                     waiting.push(old);
                 } else {
-                    self.report_fixed(session.replay_earlier(&[old]));
+                    self.report_fixed(Triage::of(&session).replay_earlier(&[old]));
                 }
             }
-            session.await_replay_of(&waiting);
-            self.report_fixed(waiting.iter().filter_map(|old| session.replay_later(old)).collect());
+            Triage::of(&session).await_replay_of(&waiting);
+            self.report_fixed(waiting.iter().filter_map(|old| Triage::of(&session).replay_later(old)).collect());
         }
     }
 

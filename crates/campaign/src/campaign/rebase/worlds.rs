@@ -55,7 +55,7 @@ impl Rebase<'_> {
         self.suites = suites;
         self.add_recorded_worlds(recordings, contracts, old);
         for session in opened.values().filter(|session| self.made.contains(&session.harness.contract)) {
-            session.set_has_other_world();
+            session.role.set_has_other_world();
         }
         self.subclasses = subclasses;
         for session in opened.values() {
@@ -72,7 +72,7 @@ impl Rebase<'_> {
     pub(super) fn record_subclass(&self, session: &Session) {
         let subclass = self.subclasses.get(&session.harness.contract);
         if let Some(subclass) = subclass.filter(|subclass| self.made.contains(subclass)) {
-            session.set_subclass(self.build.contract(*subclass).name.clone());
+            session.role.set_subclass(self.build.contract(*subclass).name.clone());
         }
     }
 
@@ -112,8 +112,9 @@ impl Rebase<'_> {
 
     /// Whether a session has findings to replay, or still searches an edit of the current code.
     fn needs_world_of(&self, session: &Session, id: ContractId) -> bool {
-        let is_searching =
-            session.keeps_states && session.is_searching_edit() && session.harness.runs_code_of(id, &self.programs);
+        let is_searching = session.settings.keeps_states
+            && session.is_searching_edit()
+            && session.harness.runs_code_of(id, &self.programs);
         is_searching
             || !session.findings.undecided().is_empty()
             || session.findings().iter().any(|finding| !self.is_dispensable(finding))

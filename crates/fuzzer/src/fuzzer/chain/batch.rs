@@ -13,7 +13,7 @@ impl Chain<'_, '_> {
     /// Repeats the last item of all arrays of one length, with the next ids. Returns the fields of those ids, or `None`
     /// if the call has no array to grow.
     pub(crate) fn grow_batch(&mut self, call: &mut Transaction) -> Option<Vec<Field>> {
-        let (generator, guards, rng) = (&self.cx.generator, &self.cx.guards, &mut self.cx.rng);
+        let (generator, guards, rng) = (&self.cx.generator, &self.cx.feedbacks.guards, &mut self.cx.rng);
         let lengths = call.arguments.iter().filter_map(Value::as_array).map(<[Value]>::len);
         let length = lengths.filter(|length| (1..MAX_ITEMS).contains(length)).choose(rng)?;
         let old_fields = Vec::from_iter(call.words(&generator.calls).into_iter().map(|(field, _)| field));

@@ -1,6 +1,7 @@
 //! Mutates the sequence of a chain at one of its steps, and repairs the later ones.
 
 use super::model::Chain;
+use crate::fuzzer::pick::any_example;
 use alloy_primitives::U256;
 use bellwether_world::{
     input::Field,
@@ -36,7 +37,7 @@ impl Chain<'_, '_> {
     /// A test's calls before its last cheatcode are part of the setup. Half of the time, repeats them without the cheatcodes,
     /// so that they can be edited.
     pub(crate) fn leave_test_steps(&mut self) {
-        let planned = &self.cx.roots[0];
+        let planned = &self.cx.store.roots[0];
         if self.state.ancestor(0).last_step.is_some()
             && self.state.setup.steps().starts_with(planned.setup.steps())
             && self.cx.rng.random()
@@ -82,7 +83,7 @@ impl Chain<'_, '_> {
 
     /// Makes a known call, often a variant of it.
     pub(crate) fn append_example(&mut self) {
-        let Some(example) = self.cx.any_example() else { return };
+        let Some(example) = any_example(self.cx) else { return };
         let (mut call, mut path) = (self.call_of(&example.step), &example.step.path);
         let any_path = Path::default();
         if self.cx.rng.random() {

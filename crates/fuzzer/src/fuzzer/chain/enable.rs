@@ -1,7 +1,7 @@
 //! [`KnownWriters`] draws the enablers of a blocked call from the calls that have written the variables of its guard.
 
 use super::{model::Chain, writers::Demand};
-use crate::fuzzer::examples::Example;
+use crate::fuzzer::feedbacks::examples::Example;
 use bellwether_world::{
     input::{CallId, Field, Transaction},
     world::repair::{Blocked, EnablerSource, GuardId, Path, Place, Request, Runner, unblock},
@@ -57,7 +57,7 @@ impl EnablerSource<Chain<'_, '_>> for KnownWriters {
         if let Some((guard, writer)) = self.tried.take()
             && has_helped
         {
-            chain.cx.enablers.count_help(guard, writer);
+            chain.cx.feedbacks.enablers.count_help(guard, writer);
         }
     }
 
@@ -75,7 +75,7 @@ impl Chain<'_, '_> {
     /// Makes a call, after the writers that it needs, which are nested at most `depth` deep. If it still does not get
     /// through, the chain stays as it was.
     pub(crate) fn achieve(&mut self, call: Transaction, path: &Path, pinned: &[Field], depth: u32) -> bool {
-        let depth = if self.cx.session.techniques.demand_driven { depth } else { 0 };
+        let depth = if self.cx.session.settings.techniques.demand_driven { depth } else { 0 };
         unblock::<KnownWriters, _>(self, Request { call: &call, path, pinned, depth }).is_ok()
     }
 
@@ -91,17 +91,17 @@ impl Chain<'_, '_> {
             {
                 continue;
             }
-            if self.cx.enablers.tries(blocked.guard, writer.step.call.call, &mut self.cx.rng) {
+            if self.cx.feedbacks.enablers.tries(blocked.guard, writer.step.call.call, &mut self.cx.rng) {
                 return Some(KnownEnabler { place, writer, guard: blocked.guard });
             }
-            if self.cx.examples.is_changed_by(writer.step.call.call, place.variable) {
+            if self.cx.feedbacks.examples.is_changed_by(writer.step.call.call, place.variable) {
                 fallback = Some(KnownEnabler { place, writer, guard: blocked.guard });
             }
         }
         if let Some(place) = self.writable(&blocked.last_reads)
             && let Some(writer) = self.writer_of(place)
-            && self.cx.examples.is_changed_by(writer.step.call.call, place.variable)
-            && self.cx.enablers.tries(None, writer.step.call.call, &mut self.cx.rng)
+            && self.cx.feedbacks.examples.is_changed_by(writer.step.call.call, place.variable)
+            && self.cx.feedbacks.enablers.tries(None, writer.step.call.call, &mut self.cx.rng)
         {
             return Some(KnownEnabler { place, writer, guard: None });
         }

@@ -2,7 +2,7 @@
 //! reaches a function that is reserved for the contract itself or for its timelock.
 
 use super::model::Chain;
-use crate::fuzzer::context::Context;
+use crate::fuzzer::{context::Context, feedbacks::Feedbacks, pick};
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
     input::{CallId, CallTable, Field, Parameter, Transaction, Type, Value, forwarding_parameters},
@@ -42,7 +42,7 @@ impl Chain<'_, '_> {
             let pinned = self.set_forwarded_call(&mut call, target, calldata);
             repeat_as(self, &step, call, &Path::default(), &pinned);
         }
-        let mut last = self.renaming.apply(last, &self.cx.generator, &self.cx.guards);
+        let mut last = self.renaming.apply(last, &self.cx.generator, &self.cx.feedbacks.guards);
         let pinned = self.set_forwarded_call(&mut last, target, calldata);
         self.achieve(last, &Path::default(), &pinned, 1);
         Some(())
@@ -51,7 +51,7 @@ impl Chain<'_, '_> {
     /// Moves to the state before a call that may forward one, and returns that call. It takes the calldata itself, or
     /// depends on steps that do.
     fn move_to_forwarder(&mut self) -> Option<Transaction> {
-        let Context { generator, examples, successes, rng, .. } = &mut *self.cx;
+        let Context { generator, feedbacks: Feedbacks { examples, successes, .. }, rng, .. } = &mut *self.cx;
         let calls = &generator.calls;
         let function = calls.state_changing().iter().copied().filter(|call| forwards(calls, *call)).choose(rng)?;
         if rng.random() {
@@ -67,7 +67,7 @@ impl Chain<'_, '_> {
             return Some(generator.modest_call(function, World::owner()));
         };
         self.state = entry.state.clone();
-        Some(self.cx.again(entry.transaction.clone()))
+        Some(pick::again(entry.transaction.clone(), &mut self.cx.rng))
     }
 
     /// Sets the call that `outer` forwards, without ether and without a textual signature. Returns the fields that hold it.

@@ -1,6 +1,6 @@
 //! The state of a [`Chain`], and the calls that advance it.
 
-use crate::fuzzer::{budget::TransactionBudget, context::Context};
+use crate::fuzzer::{budget::TransactionBudget, context::Context, pick};
 use bellwether_evm::evm::{Executor, Outcome};
 use bellwether_search::{corpus::State, search::KeepState};
 use bellwether_world::{
@@ -40,7 +40,7 @@ impl<'a, 'b> Chain<'a, 'b> {
         state: Arc<State>,
     ) -> Self {
         let (keeps_delays, ends_at) = (cx.rng.random(), budget.left().saturating_sub(MAX_RUNS));
-        let ends_at_gas = cx.cost.total + MAX_HEAVY_CALLS * cx.cost.heavy_above();
+        let ends_at_gas = cx.runner.cost.total + MAX_HEAVY_CALLS * cx.runner.cost.heavy_above();
         Self { cx, executor, budget, state, renaming: Renaming::default(), keeps_delays, ends_at, ends_at_gas }
     }
 
@@ -66,9 +66,13 @@ impl<'a, 'b> Chain<'a, 'b> {
 
     /// The call of a step, with this chain's ids and dates.
     pub(crate) fn call_of(&mut self, step: &KnownCall) -> Transaction {
-        let call =
-            self.renaming.call_of(step, self.state.snapshot.moment().timestamp, &self.cx.generator, &self.cx.guards);
-        let call = self.cx.again(call);
+        let call = self.renaming.call_of(
+            step,
+            self.state.snapshot.moment().timestamp,
+            &self.cx.generator,
+            &self.cx.feedbacks.guards,
+        );
+        let call = pick::again(call, &mut self.cx.rng);
         if self.keeps_delays || call.env.block != Default::default() {
             call
         } else {
@@ -99,8 +103,8 @@ impl<'a, 'b> Chain<'a, 'b> {
 
     /// Makes the last call of the sequence that this chain has changed.
     pub(crate) fn end_with(&mut self, last: &Transaction) {
-        let last = self.renaming.apply(last, &self.cx.generator, &self.cx.guards);
-        let last = self.cx.again(last);
+        let last = self.renaming.apply(last, &self.cx.generator, &self.cx.feedbacks.guards);
+        let last = pick::again(last, &mut self.cx.rng);
         let _ = self.call(last, &Path::default(), &[]);
     }
 
@@ -109,7 +113,7 @@ impl<'a, 'b> Chain<'a, 'b> {
         if self.is_spent() {
             return None;
         }
-        self.cx.peek_in_detail(self.executor, &self.state.snapshot, call, self.budget)
+        self.cx.runner.peek_in_detail(&self.cx.session, self.executor, &self.state.snapshot, call, self.budget)
     }
 
     /// Traces a call on a state, without a judgement.
@@ -118,7 +122,7 @@ impl<'a, 'b> Chain<'a, 'b> {
             return None;
         }
         let trace = Trace::of_call(self.cx.session.harness.scope(), self.executor, &state.snapshot, call);
-        self.cx.guards.learn_keys(call.call, &trace);
+        self.cx.feedbacks.guards.learn_keys(call.call, &trace);
         Some(trace)
     }
 }
@@ -146,11 +150,11 @@ impl Runner for Chain<'_, '_> {
     }
 
     fn solves_sequences(&self) -> bool {
-        self.cx.session.techniques.prediction
+        self.cx.session.settings.techniques.prediction
     }
 
     fn is_spent(&self) -> bool {
-        self.budget.left() <= self.ends_at || self.cx.cost.total >= self.ends_at_gas || self.budget.is_spent()
+        self.budget.left() <= self.ends_at || self.cx.runner.cost.total >= self.ends_at_gas || self.budget.is_spent()
     }
 
     fn tries_fixes(&self) -> bool {
@@ -171,19 +175,19 @@ impl Runner for Chain<'_, '_> {
         }
         self.budget.spend();
         self.cx.session.count();
-        self.cx.cost.count_trace();
+        self.cx.runner.cost.count_trace();
         true
     }
 
     fn parts(&mut self) -> RunnerParts<'_> {
-        let Context { session, generator, rng, guards, .. } = &mut *self.cx;
+        let Context { session, generator, rng, feedbacks, .. } = &mut *self.cx;
         let (state, last_step) = (&self.state.snapshot, self.state.last_step.as_ref());
         RunnerParts {
             scope: session.harness.scope(),
             executor: self.executor,
             generator,
             rng,
-            guards,
+            guards: &mut feedbacks.guards,
             renaming: &mut self.renaming,
             state,
             last_step,

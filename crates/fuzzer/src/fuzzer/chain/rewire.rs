@@ -1,6 +1,7 @@
 //! Works back from the check at which a call fails to the argument of an inferred setup that causes it.
 
 use super::model::Chain;
+use crate::fuzzer::setup_variants::inferred_steps;
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{CallKind, Observation, Operator};
 use bellwether_world::{
@@ -20,7 +21,7 @@ impl Chain<'_, '_> {
     /// The setup with one change that may get a blocked call past its check. `None` if the check suggests none.
     pub(crate) fn repaired_setup(&mut self, blocked: &Blocked) -> Option<Setup> {
         let base = self.state.setup.clone();
-        let inferred = self.cx.inferred_steps(&base);
+        let inferred = inferred_steps(&self.cx.session.harness, &base);
         if inferred == 0 || !self.may_change_setup() {
             return None;
         }

@@ -1,6 +1,10 @@
 //! Changes the choice of an inferred setup on which a call depends, and repeats the chain's steps in the new world.
 
 use super::model::Chain;
+use crate::fuzzer::{
+    deployments::try_setup,
+    setup_variants::{inferred_steps, setup_variant, with_other_number},
+};
 use bellwether_search::corpus::State;
 use bellwether_world::{
     harness::Action,
@@ -27,7 +31,7 @@ impl Chain<'_, '_> {
             return None;
         }
         // Other roots may have random arguments, of which one change leaves too many.
-        let planned = self.cx.setups.repaired.as_ref().map_or(&self.cx.session.harness.setup, |root| &root.setup);
+        let planned = self.cx.store.setups.repaired.as_ref().map_or(&self.cx.session.harness.setup, |root| &root.setup);
         let base = (*[planned, &self.state.setup].choose(&mut self.cx.rng)?).clone();
         let weights = self.setup_weights(&base, reader, places);
         if weights.is_empty() {
@@ -44,24 +48,26 @@ impl Chain<'_, '_> {
                 && self.cx.rng.random_ratio(3, 4)
             {
                 let (step, _) = weights.iter().find(|(step, _)| base.steps()[*step].call_id() == *call)?;
-                return self.cx.with_other_number(&base, *step, field);
+                return with_other_number(self.cx, &base, *step, field);
             }
             let (step, _) = weights.choose_weighted(&mut self.cx.rng, |(_, weight)| *weight).ok()?;
-            self.cx.setup_variant(&base, *step)
+            setup_variant(self.cx, &base, *step)
         })?;
         self.move_to_setup(setup)
     }
 
     /// Whether changed setups have yet to use up their share.
     pub(super) fn may_change_setup(&self) -> bool {
-        !self.is_spent() && GAS_SHARE * self.cx.setups.repair_gas <= self.cx.cost.total && self.cx.uses("setup-repair")
+        !self.is_spent()
+            && GAS_SHARE * self.cx.store.setups.repair_gas <= self.cx.runner.cost.total
+            && self.cx.uses("setup-repair")
     }
 
     /// Runs a setup, and repeats the chain's steps after it. Returns its root.
     pub(crate) fn move_to_setup(&mut self, setup: Setup) -> Option<Arc<State>> {
-        let gas_before = self.cx.cost.total;
-        let (_, snapshot) = self.cx.try_setup(self.executor, &setup);
-        self.cx.setups.repair_gas += self.cx.cost.total - gas_before;
+        let gas_before = self.cx.runner.cost.total;
+        let (_, snapshot) = try_setup(self.cx, self.executor, &setup);
+        self.cx.store.setups.repair_gas += self.cx.runner.cost.total - gas_before;
         // With `CREATE2`, other arguments of a factory move the main instance.
         let snapshot = snapshot.filter(|snapshot| snapshot.has_code(self.cx.generator.calls.main().address))?;
 
@@ -72,7 +78,7 @@ impl Chain<'_, '_> {
 
     /// Repeats the chain's steps in the world that was last repaired, in which more functions may work.
     pub(crate) fn move_to_repaired_setup(&mut self) {
-        if let Some(root) = self.cx.setups.repaired.clone()
+        if let Some(root) = self.cx.store.setups.repaired.clone()
             && root.setup != self.state.setup
         {
             self.move_to(root);
@@ -90,7 +96,7 @@ impl Chain<'_, '_> {
                 .extend(state.own_step().filter(|(before, _)| before.oddities == state.oddities).map(|(_, step)| step));
         }
         self.state = self.state.ancestor(0);
-        let ordinary = Vec::from_iter(self.cx.roots.iter().filter(|root| root.oddities == 0));
+        let ordinary = Vec::from_iter(self.cx.store.roots.iter().filter(|root| root.oddities == 0));
         if self.state.oddities > 0
             && let Some(root) = ordinary.choose(&mut self.cx.rng)
         {
@@ -109,7 +115,7 @@ impl Chain<'_, '_> {
     /// seldom repeated.
     fn deciding_numbers(&mut self, reader: &Transaction, places: &[Place], goal: Goal) -> Vec<(CallId, Field)> {
         let key = (reader.call, goal, places.first().map(|place| place.variable));
-        if let Some(known) = self.cx.setups.deciding_numbers.get(&key)
+        if let Some(known) = self.cx.store.setups.deciding_numbers.get(&key)
             && self.cx.rng.random_ratio(15, 16)
         {
             return known.clone();
@@ -136,18 +142,18 @@ impl Chain<'_, '_> {
         trace.run(harness.scope(), self.executor, &self.state.snapshot, Action::Call(reader), None);
         let numbers =
             Vec::from_iter(trace.inputs_of(goal).into_iter().map(|(index, field)| (calls[index].call, field)));
-        self.cx.setups.deciding_numbers.insert(key, numbers.clone());
+        self.cx.store.setups.deciding_numbers.insert(key, numbers.clone());
         numbers
     }
 
     /// The index of each inferred step, with a weight for how directly the reader depends on it.
     fn setup_weights(&self, setup: &Setup, reader: &Transaction, places: &[Place]) -> Vec<(usize, u32)> {
         let harness = &self.cx.session.harness;
-        let setup_writes = &self.cx.guards.setup;
+        let setup_writes = &self.cx.feedbacks.guards.setup;
         let history = self.state.last_step.iter().flat_map(KnownCall::history);
         let spent_from = Vec::from_iter(history.flat_map(|step| &step.writes));
         let mut weights = Vec::new();
-        for (index, step) in setup.as_calls().iter().enumerate().take(self.cx.inferred_steps(setup)) {
+        for (index, step) in setup.as_calls().iter().enumerate().take(inferred_steps(&self.cx.session.harness, setup)) {
             let has_written =
                 |place: &Place| setup_writes.of(place.variable).iter().any(|(writer, _)| *writer == step.call);
             let deploys_callee =

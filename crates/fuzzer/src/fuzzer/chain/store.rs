@@ -20,7 +20,7 @@ impl Chain<'_, '_> {
         }
         let place = Place::of(slot, &self.executor.observation().preimages);
         let preimage = self.preimage_of(word);
-        self.cx.examples.request(place.variable);
+        self.cx.feedbacks.examples.request(place.variable);
         let demand = Demand { place: &place, reader, distance: self.distance(&place, word) };
         let mut nearest = start.clone();
         let mut least = demand.distance;
@@ -29,7 +29,7 @@ impl Chain<'_, '_> {
             if !self.change(demand, attempt.min(self.cx.tuning.storage_depth.saturating_sub(1))) {
                 continue;
             }
-            if self.cx.session.techniques.input_to_state
+            if self.cx.session.settings.techniques.input_to_state
                 && let Some(preimage) = &preimage
             {
                 self.hash_in_last_write(&place, preimage);

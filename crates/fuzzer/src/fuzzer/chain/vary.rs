@@ -25,14 +25,15 @@ impl Chain<'_, '_> {
             _ => self.cx.rng.random() && self.grow_batch(call).is_some(),
         };
         if !is_varied {
-            self.cx.successes.mutations.mutate(&self.cx.generator, &mut self.cx.rng, call);
+            self.cx.feedbacks.successes.mutations.mutate(&self.cx.generator, &mut self.cx.rng, call);
         }
     }
 
     /// Replaces the dates among the arguments that no wait can reach, and keeps their order. Returns whether there are any.
     pub(crate) fn bring_dates_near(&mut self, call: &mut Transaction) -> bool {
-        let mut dates =
-            Vec::from_iter(self.cx.guards.dates(call.call).filter_map(|field| Some((call.word(field)?, field))));
+        let mut dates = Vec::from_iter(
+            self.cx.feedbacks.guards.dates(call.call).filter_map(|field| Some((call.word(field)?, field))),
+        );
         dates.sort();
         let mut latest = self.state.snapshot.moment().timestamp.saturating_add(call.env.seconds);
         let mut is_changed = false;
@@ -50,7 +51,7 @@ impl Chain<'_, '_> {
     /// Makes a call concern the same object and user as the last step.
     pub(crate) fn follow_last_step(&mut self, call: &mut Transaction) {
         let (Some(last), function) = (&self.state.last_step, call.call) else { return };
-        copy_keys(&self.cx.generator, &last.call, call, |field| self.cx.guards.may_be_key(function, field));
+        copy_keys(&self.cx.generator, &last.call, call, |field| self.cx.feedbacks.guards.may_be_key(function, field));
     }
 
     /// Changes a number. One that is too large or too small is useful too, since repair moves it to its bound. `gap` is an
@@ -63,7 +64,7 @@ impl Chain<'_, '_> {
                 numbers.push((field, word));
             }
         }
-        let is_amount = |(field, _): &(Field, U256)| !self.cx.guards.may_be_key(call.call, field);
+        let is_amount = |(field, _): &(Field, U256)| !self.cx.feedbacks.guards.may_be_key(call.call, field);
         if numbers.iter().any(is_amount) {
             numbers.retain(is_amount);
         }

@@ -1,10 +1,7 @@
 //! Changes a place by a known call that writes its variable, with the keys of that place.
 
 use super::model::{Chain, MAX_SOLVED};
-use crate::fuzzer::{
-    context::Context,
-    examples::{Example, WriteInputs},
-};
+use crate::fuzzer::feedbacks::examples::{Example, WriteInputs};
 use alloy_primitives::U256;
 use bellwether_world::{
     input::{Field, Transaction},
@@ -24,7 +21,7 @@ pub(in crate::fuzzer) struct Demand<'a> {
 impl Chain<'_, '_> {
     /// One of the places that a known call writes.
     pub(crate) fn writable<'p>(&mut self, places: &'p [Place]) -> Option<&'p Place> {
-        places.iter().filter(|place| self.cx.examples.has_writer(place.variable)).choose(&mut self.cx.rng)
+        places.iter().filter(|place| self.cx.feedbacks.examples.has_writer(place.variable)).choose(&mut self.cx.rng)
     }
 
     /// Calls a writer of a place. Returns whether that succeeded.
@@ -62,7 +59,7 @@ impl Chain<'_, '_> {
         if succeeded && !has_written(self) {
             self.steer_last_step(&writer.step.path);
         }
-        self.cx.examples.count_write(writer.step.call.call, succeeded);
+        self.cx.feedbacks.examples.count_write(writer.step.call.call, succeeded);
         succeeded && has_written(self)
     }
 
@@ -104,7 +101,7 @@ impl Chain<'_, '_> {
                 .is_some_and(|written| written.value_in(&writer.after.snapshot).is_zero())
         };
         let drawn = (0..if is_zero { 4 } else { 1 })
-            .filter_map(|_| self.cx.examples.writer_of(place.variable, &mut self.cx.rng));
+            .filter_map(|_| self.cx.feedbacks.examples.writer_of(place.variable, &mut self.cx.rng));
         drawn.min_by_key(clears)
     }
 
@@ -115,16 +112,16 @@ impl Chain<'_, '_> {
 
     fn write_inputs(&mut self, writer: &Example, place: &Place) -> WriteInputs {
         let key = (writer.step.call.call, writer.step.call.sender, place.variable);
-        if !self.cx.examples.sources.contains_key(&key)
+        if !self.cx.feedbacks.examples.sources.contains_key(&key)
             && let Some(written) = writer.step.write_to(place.variable)
             && let Some(trace) = self.trace(&writer.before, &writer.step.call)
         {
             let places = trace.sources(written, self.executor.observation());
             let entries = writer.step.writes.iter().filter(|entry| entry.variable == place.variable).chain([written]);
             let keys = entries.flat_map(|entry| trace.keys_of(entry)).collect();
-            self.cx.examples.sources.insert(key, WriteInputs { places, keys });
+            self.cx.feedbacks.examples.sources.insert(key, WriteInputs { places, keys });
         }
-        self.cx.examples.sources.get(&key).cloned().unwrap_or_default()
+        self.cx.feedbacks.examples.sources.get(&key).cloned().unwrap_or_default()
     }
 
     /// A writer's call with the keys of the demanded place, and the fields that have to keep those.
@@ -148,7 +145,7 @@ impl Chain<'_, '_> {
             call.sender = writer.step.call.sender;
         }
         let generator = &self.cx.generator;
-        let guards = &self.cx.guards;
+        let guards = &self.cx.feedbacks.guards;
         let function = call.call;
         let is_key = |field: &Field| guards.may_be_key(function, field);
         let words = call.words(&generator.calls).into_iter();
@@ -183,7 +180,8 @@ impl Chain<'_, '_> {
             .flat_map(|step| &step.writes)
             .filter(|written| written.variable == place.variable);
         let Some(written) = writes.min_by_key(|written| written.slot != place.slot) else { return reader.clone() };
-        let Context { generator, guards, .. } = &*self.cx;
+        let generator = &self.cx.generator;
+        let guards = &self.cx.feedbacks.guards;
         let mut call =
             Renaming::of(place.keys.iter().copied().zip(written.keys.iter().copied())).apply(reader, generator, guards);
         // The key may be a hash of arguments, such as a whole struct.

@@ -7,15 +7,15 @@ use std::sync::Arc;
 
 /// A transaction that pays an EOA, calls it or checks its code.
 #[derive(Debug)]
-pub(super) struct CallbackCandidate {
+pub(crate) struct CallbackCandidate {
     /// The state before the transaction.
-    pub(super) state: Arc<State>,
+    pub(crate) state: Arc<State>,
     /// The call.
-    pub(super) transaction: Transaction,
+    pub(crate) transaction: Transaction,
     /// The EOA.
-    pub(super) actor: Address,
+    pub(crate) actor: Address,
     /// Whether the transaction depends on the account having code.
-    pub(super) wants_code: bool,
+    pub(crate) wants_code: bool,
     /// The number of such calls of the function so far, this one included.
-    pub(super) times: u64,
+    pub(crate) times: u64,
 }

@@ -7,16 +7,13 @@ use bellwether_evm::{
     evm::{Executor, Observation, Outcome, Status, spread},
 };
 use bellwether_search::corpus::PrefixHash;
-use bellwether_world::{
-    harness::Harness,
-    input::{CallId, Setup, Transaction},
-};
+use bellwether_world::input::{CallId, Setup, Transaction};
 
 /// The most hashes in each set. Heuristic.
 const MAX_HASHES: usize = 1 << 15;
 
 #[derive(Default)]
-pub(super) struct Credit {
+pub(crate) struct Credit {
     /// The hashes of calls that tests make.
     copied: HashSet<u64>,
     /// The sets of edges that were credited.
@@ -32,34 +29,47 @@ pub(super) struct Credit {
 
 impl Credit {
     /// Excludes a call that was copied from a test.
-    pub(super) fn exclude(&mut self, transaction: &Transaction) {
+    pub(crate) fn exclude(&mut self, transaction: &Transaction) {
         insert(&mut self.copied, hash(transaction));
         self.last_copy = None;
     }
 
     /// Whether no call of the fuzzer has taken the branches of the test's last call.
-    pub(super) fn lacks_last_copy(&self) -> bool {
+    pub(crate) fn lacks_last_copy(&self) -> bool {
         self.last_copy.is_some_and(|edges| !self.known.contains(&edges))
     }
 
-    /// Records the variables that the executor's last call changed. The call succeeded.
-    pub(super) fn add_changes(&mut self, harness: &Harness, setup: &Setup, call: CallId, executor: &Executor) {
-        if !harness.programs.annotations().all.is_empty() {
-            self.tallies.variables.add(harness, setup, call, executor);
+    /// Records the executor's last call, which ran after this setup.
+    pub(crate) fn add_call(
+        &mut self,
+        session: &Session,
+        setup: &Setup,
+        transaction: &Transaction,
+        executor: &Executor,
+        outcome: &Outcome,
+    ) {
+        let harness = &session.harness;
+        if outcome.status == Status::Success {
+            session.shared.count_success();
+            if !harness.programs.annotations().all.is_empty() {
+                self.tallies.variables.add(harness, setup, transaction.call, executor);
+            }
         }
+        self.add_code(session, transaction.call, executor.observation());
+        self.add(session, executor, Some(transaction), outcome);
     }
 
     /// Records the code that a call of a function ran. The function need not run again after an edit of other code.
-    pub(super) fn add_code(&mut self, session: &Session, function: CallId, observation: &Observation) {
-        let key = observation.edges ^ spread(u64::from(function.target.0) << 32 | u64::from(function.function.0));
-        if session.keeps_states && !self.recorded_code.contains(&key) {
+    pub(crate) fn add_code(&mut self, session: &Session, function: CallId, observation: &Observation) {
+        let key = observation.edges ^ spread(function.number());
+        if session.settings.keeps_states && !self.recorded_code.contains(&key) {
             insert(&mut self.recorded_code, key);
             session.shared.kept_states().function_code.entry(function).or_default().add(&observation.blocks);
         }
     }
 
     /// Hands the tallies and visits to the session, whose locks are thus taken once in a slice.
-    pub(super) fn flush(&mut self, session: &Session) {
+    pub(crate) fn flush(&mut self, session: &Session) {
         session.shared.tallies().merge(&self.tallies);
         // Merging the variables again changes nothing, and they cache the layouts' answers.
         self.tallies.checks.clear();
@@ -67,7 +77,7 @@ impl Credit {
     }
 
     /// Credits the executor's last call, which was this transaction or else a step of a setup.
-    pub(super) fn add(
+    pub(crate) fn add(
         &mut self,
         session: &Session,
         executor: &Executor,

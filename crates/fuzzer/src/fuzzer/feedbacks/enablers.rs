@@ -14,12 +14,12 @@ const PATIENCE: u32 = 8;
 const MAX_PAIRS: usize = 1 << 14;
 
 #[derive(Default)]
-pub(super) struct Enablers(HashMap<(Option<GuardId>, CallId), Score>);
+pub(crate) struct Enablers(HashMap<(Option<GuardId>, CallId), Score>);
 
 impl Enablers {
     /// Whether a writer is worth another try at a guard, which then counts. `None` stands for all guards that do not read
     /// what it writes.
-    pub(super) fn tries(&mut self, guard: Option<GuardId>, writer: CallId, rng: &mut impl Rng) -> bool {
+    pub(crate) fn tries(&mut self, guard: Option<GuardId>, writer: CallId, rng: &mut impl Rng) -> bool {
         if self.0.len() == MAX_PAIRS {
             self.0.clear();
         }
@@ -31,7 +31,7 @@ impl Enablers {
         is_tried
     }
 
-    pub(super) fn count_help(&mut self, guard: Option<GuardId>, writer: CallId) {
+    pub(crate) fn count_help(&mut self, guard: Option<GuardId>, writer: CallId) {
         self.0.entry((guard, writer)).or_default().count_pass();
     }
 }

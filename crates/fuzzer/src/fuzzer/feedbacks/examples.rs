@@ -32,16 +32,16 @@ const EFFECT_WEIGHT: u32 = 8;
 
 /// A step, with the states before and after it.
 #[derive(Clone)]
-pub(super) struct Example {
-    pub(super) before: Arc<State>,
-    pub(super) step: Arc<KnownCall>,
-    pub(super) after: Arc<State>,
+pub(crate) struct Example {
+    pub(crate) before: Arc<State>,
+    pub(crate) step: Arc<KnownCall>,
+    pub(crate) after: Arc<State>,
     /// A hash of its path, and of the direction in which it moved each variable.
     effect: u64,
 }
 
 #[derive(Default)]
-pub(super) struct Examples {
+pub(crate) struct Examples {
     by_function: BTreeMap<CallId, Vec<Example>>,
     writers: HashMap<Variable, Vec<CallId>>,
     /// The variables that some step has not only written, but changed.
@@ -52,16 +52,16 @@ pub(super) struct Examples {
     /// How often in a row each function has failed as a writer.
     failures: HashMap<CallId, u32>,
     /// How a function writes a variable for a sender, once an example has been traced.
-    pub(super) sources: HashMap<(CallId, Address, Variable), WriteInputs>,
+    pub(crate) sources: HashMap<(CallId, Address, Variable), WriteInputs>,
 }
 
 /// What decides a write.
 #[derive(Clone, Default)]
-pub(super) struct WriteInputs {
+pub(crate) struct WriteInputs {
     /// The storage from which the word is computed.
-    pub(super) places: Vec<Place>,
+    pub(crate) places: Vec<Place>,
     /// The fields that choose the entry.
-    pub(super) keys: Vec<Field>,
+    pub(crate) keys: Vec<Field>,
 }
 
 impl Example {
@@ -73,7 +73,7 @@ impl Example {
 
 impl Examples {
     /// Considers the step that led to a state. Returns the variables that got a new writer, or their first change.
-    pub(super) fn add(&mut self, after: &Arc<State>, calls: &CallTable, rng: &mut impl Rng) -> Vec<Variable> {
+    pub(crate) fn add(&mut self, after: &Arc<State>, calls: &CallTable, rng: &mut impl Rng) -> Vec<Variable> {
         let Some((before, step)) = after.own_step().filter(|(_, step)| step.writes.len() + step.idle_writes.len() > 0)
         else {
             return Vec::new();
@@ -109,49 +109,49 @@ impl Examples {
     }
 
     /// The state after each example.
-    pub(super) fn states(&self) -> impl Iterator<Item = &Arc<State>> {
+    pub(crate) fn states(&self) -> impl Iterator<Item = &Arc<State>> {
         self.by_function.values().flatten().map(|example| &example.after)
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.by_function.is_empty()
     }
 
-    pub(super) fn of(&self, function: CallId, rng: &mut impl Rng) -> Option<Example> {
+    pub(crate) fn of(&self, function: CallId, rng: &mut impl Rng) -> Option<Example> {
         let drawn = self.by_function.get(&function)?.sample(rng, 3);
         drawn.min_by_key(|example| (example.step.writes.is_empty(), example.after.oddities)).cloned()
     }
 
     /// An example of a function that is `wanted`. Each is as likely as any other, however seldom it succeeds.
-    pub(super) fn any(&self, wanted: impl Fn(CallId) -> bool, rng: &mut impl Rng) -> Option<Example> {
+    pub(crate) fn any(&self, wanted: impl Fn(CallId) -> bool, rng: &mut impl Rng) -> Option<Example> {
         self.of(self.by_function.keys().copied().filter(|function| wanted(*function)).choose(rng)?, rng)
     }
 
-    pub(super) fn request(&mut self, variable: Variable) {
+    pub(crate) fn request(&mut self, variable: Variable) {
         if self.has_writer(variable) && !self.requested.contains(&variable) {
             self.requested.push(variable);
         }
     }
 
     /// A writer of a variable that was requested.
-    pub(super) fn requested_writer(&self, rng: &mut impl Rng) -> Option<Example> {
+    pub(crate) fn requested_writer(&self, rng: &mut impl Rng) -> Option<Example> {
         self.writer_of(*self.requested.choose(rng)?, rng)
     }
 
-    pub(super) fn has_writer(&self, variable: Variable) -> bool {
+    pub(crate) fn has_writer(&self, variable: Variable) -> bool {
         self.writers.contains_key(&variable)
     }
 
-    pub(super) fn has_changed(&self, variable: Variable) -> bool {
+    pub(crate) fn has_changed(&self, variable: Variable) -> bool {
         self.changed.contains(&variable)
     }
 
-    pub(super) fn is_changed_by(&self, function: CallId, variable: Variable) -> bool {
+    pub(crate) fn is_changed_by(&self, function: CallId, variable: Variable) -> bool {
         self.changed_by.contains(&(function, variable))
     }
 
     /// A step that writes a variable, mostly one that changed it.
-    pub(super) fn writer_of(&self, variable: Variable, rng: &mut impl Rng) -> Option<Example> {
+    pub(crate) fn writer_of(&self, variable: Variable, rng: &mut impl Rng) -> Option<Example> {
         let weight = |function: &CallId| {
             self.reliability(*function) * if self.is_changed_by(*function, variable) { EFFECT_WEIGHT } else { 1 }
         };
@@ -159,21 +159,21 @@ impl Examples {
     }
 
     /// A weight that falls while a writer cannot be repeated, as an initializer never can.
-    pub(super) fn reliability(&self, writer: CallId) -> u32 {
+    pub(crate) fn reliability(&self, writer: CallId) -> u32 {
         1 + 256 / (4 + self.failures.get(&writer).copied().unwrap_or(0))
     }
 
-    pub(super) fn count_write(&mut self, writer: CallId, has_succeeded: bool) {
+    pub(crate) fn count_write(&mut self, writer: CallId, has_succeeded: bool) {
         let failures = self.failures.entry(writer).or_default();
         *failures = if has_succeeded { 0 } else { (*failures + 1).min(256) };
     }
 
-    pub(super) fn writers(&self, variable: Variable) -> &[CallId] {
+    pub(crate) fn writers(&self, variable: Variable) -> &[CallId] {
         self.writers.get(&variable).map_or(&[], Vec::as_slice)
     }
 
     /// Like `writer_of`, for one function.
-    pub(super) fn write_of(&self, function: CallId, variable: Variable, rng: &mut impl Rng) -> Option<Example> {
+    pub(crate) fn write_of(&self, function: CallId, variable: Variable, rng: &mut impl Rng) -> Option<Example> {
         let examples = self.by_function.get(&function)?;
         let weight = |example: &Example| {
             if example.step.writes.iter().any(|place| place.variable == variable) {
@@ -186,7 +186,7 @@ impl Examples {
     }
 
     /// Drops the examples whose states are not among the `kept` pointers.
-    pub(super) fn retain(&mut self, kept: &HashSet<usize>) {
+    pub(crate) fn retain(&mut self, kept: &HashSet<usize>) {
         self.by_function.retain(|_, examples| {
             examples.retain(|example| kept.contains(&(Arc::as_ptr(&example.after) as usize)));
             !examples.is_empty()

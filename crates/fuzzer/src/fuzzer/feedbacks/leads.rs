@@ -1,10 +1,8 @@
 //! [`Leads`] are the transactions and states that the `attack` and `funds` stages follow up.
 
-use super::{
-    callback_candidate::CallbackCandidate,
-    feedback::{Facts, Feedback},
-    rerun::Rerun,
-    unpaid::UnpaidCall,
+use crate::fuzzer::{
+    facts::{Facts, Feedback},
+    feedbacks::{callback_candidate::CallbackCandidate, rerun::Rerun, unpaid::UnpaidCall},
 };
 use alloy_primitives::Address;
 use bellwether_evm::evm::{BlockVisit, Failure, FailureKind, Unpaid};
@@ -25,16 +23,16 @@ use std::{
 const MAX_WAITING: usize = 256;
 
 #[derive(Default)]
-pub(super) struct Leads {
+pub(crate) struct Leads {
     /// Transactions that call an EOA, to be rerun with a contract at its address.
-    pub(super) callback_candidates: Rerun<CallbackCandidate>,
+    pub(crate) callback_candidates: Rerun<CallbackCandidate>,
     /// Transactions in which a contract lacks ether, to be rerun after a deposit.
-    pub(super) unpaid: Rerun<UnpaidCall>,
+    pub(crate) unpaid: Rerun<UnpaidCall>,
     /// Calls that ran new code and passed gas on or read it, each with the state before it.
-    pub(super) gas_readers: Vec<(Arc<State>, Transaction)>,
+    pub(crate) gas_readers: Vec<(Arc<State>, Transaction)>,
     /// For each function of the contract's instances, the latest call that moved funds on a new path, with the state before it. A user's call is
     /// preferred.
-    pub(super) payments: VecDeque<(Arc<State>, Transaction)>,
+    pub(crate) payments: VecDeque<(Arc<State>, Transaction)>,
     /// The functions that have had such a call.
     paying: BTreeSet<CallId>,
 }
@@ -54,7 +52,7 @@ impl Feedback for Leads {
 
 impl Leads {
     /// Drops the waiting leads, which keep their states alive.
-    pub(super) fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         self.callback_candidates.take();
         self.unpaid.take();
         self.gas_readers.clear();
@@ -62,7 +60,7 @@ impl Leads {
     }
 
     /// Whether there is a lead for an attack.
-    pub(super) fn is_waiting(&self) -> bool {
+    pub(crate) fn is_waiting(&self) -> bool {
         self.callback_candidates.is_waiting() || self.unpaid.is_waiting() || !self.gas_readers.is_empty()
     }
 
@@ -132,7 +130,7 @@ impl Leads {
     }
 
     /// Records a transaction in which a contract lacked ether.
-    pub(super) fn record_unpaid(
+    pub(crate) fn record_unpaid(
         &mut self,
         unpaid: Option<Unpaid>,
         state: &Arc<State>,

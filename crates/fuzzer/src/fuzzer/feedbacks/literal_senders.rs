@@ -1,7 +1,7 @@
 //! Address literals in the code, such as a hard-coded owner. A literal becomes a sender once a call has compared
 //! `msg.sender` with it.
 
-use super::feedback::{Facts, Feedback};
+use crate::fuzzer::facts::{Facts, Feedback};
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::Operator;
 use bellwether_world::{
@@ -39,7 +39,7 @@ impl Feedback for Generator {
 
 /// Whether an address belongs to a party whose code the world lacks, and which may therefore make any call: a literal,
 /// or a stub, such as a bridge's gateway.
-pub(super) fn is_outsider(harness: &Harness, account: Address) -> bool {
+pub(crate) fn is_outsider(harness: &Harness, account: Address) -> bool {
     harness.is_literal(account)
         || harness.calls.deployed().any(|(_, it)| it.address == account && it.origin == Origin::StandIn)
 }

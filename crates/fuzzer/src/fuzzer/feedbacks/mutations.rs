@@ -12,11 +12,11 @@ const MAX_FIELDS: usize = 4096;
 
 /// For each field of each function, how many mutations were run and how many of them succeeded.
 #[derive(Default)]
-pub(super) struct Mutations(BTreeMap<(CallId, Field), (u32, u32)>);
+pub(crate) struct Mutations(BTreeMap<(CallId, Field), (u32, u32)>);
 
 impl Mutations {
     /// Mutates a call that succeeds. A field is accepted about as often as its mutations have succeeded.
-    pub(super) fn mutate(&self, generator: &Generator, rng: &mut impl Rng, call: &mut Transaction) -> Option<Field> {
+    pub(crate) fn mutate(&self, generator: &Generator, rng: &mut impl Rng, call: &mut Transaction) -> Option<Field> {
         for _ in 1..DRAWS {
             let mut mutant = call.clone();
             let field = generator.mutate_transaction(rng, &mut mutant);
@@ -30,7 +30,7 @@ impl Mutations {
     }
 
     /// Records whether a mutated call succeeded.
-    pub(super) fn count(&mut self, call: CallId, field: Field, has_succeeded: bool) {
+    pub(crate) fn count(&mut self, call: CallId, field: Field, has_succeeded: bool) {
         if self.0.len() >= MAX_FIELDS {
             self.0.clear();
         }

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 
 /// Selects calls to rerun: calls on a new path, and a decreasing sample of each function's other calls.
 #[derive(Debug)]
-pub(super) struct Rerun<T> {
+pub(crate) struct Rerun<T> {
     next: Option<T>,
     times: HashMap<CallId, u64>,
 }
@@ -20,7 +20,7 @@ impl<T> Default for Rerun<T> {
 impl<T> Rerun<T> {
     /// Offers a call of a function. `call` gets the number of such calls so far, this one included, and returns `None`
     /// if it cannot be rerun.
-    pub(super) fn record(&mut self, function: CallId, new_path: bool, call: impl FnOnce(u64) -> Option<T>) {
+    pub(crate) fn record(&mut self, function: CallId, new_path: bool, call: impl FnOnce(u64) -> Option<T>) {
         let times = self.times.entry(function).or_default();
         *times += 1;
         if self.next.is_none() && (new_path || is_due(*times)) {
@@ -28,12 +28,12 @@ impl<T> Rerun<T> {
         }
     }
 
-    pub(super) fn is_waiting(&self) -> bool {
+    pub(crate) fn is_waiting(&self) -> bool {
         self.next.is_some()
     }
 
     /// Takes the waiting call.
-    pub(super) fn take(&mut self) -> Option<T> {
+    pub(crate) fn take(&mut self) -> Option<T> {
         self.next.take()
     }
 }

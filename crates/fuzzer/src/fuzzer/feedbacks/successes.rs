@@ -1,6 +1,6 @@
 //! [`Successes`] keeps each function's successful calls, and its furthest revert until a call changes storage.
 
-use super::mutations::Mutations;
+use crate::fuzzer::feedbacks::mutations::Mutations;
 use alloy_primitives::map::HashSet;
 use bellwether_search::corpus::Entry;
 use bellwether_world::input::CallId;
@@ -14,7 +14,7 @@ use std::{
 const MAX_EXAMPLES: usize = 12;
 
 #[derive(Default)]
-pub(super) struct Successes {
+pub(crate) struct Successes {
     examples: BTreeMap<CallId, Vec<Weak<Entry>>>,
     /// The functions with an example that wrote to storage.
     writers: Vec<CallId>,
@@ -22,12 +22,12 @@ pub(super) struct Successes {
     furthest: BTreeMap<CallId, (usize, Weak<Entry>)>,
     /// The sets of edges of all entries that succeeded.
     edges: HashSet<u64>,
-    pub(super) mutations: Mutations,
+    pub(crate) mutations: Mutations,
 }
 
 impl Successes {
     /// Adds an entry that succeeded.
-    pub(super) fn add(&mut self, entry: &Arc<Entry>, has_written: bool, rng: &mut impl Rng) {
+    pub(crate) fn add(&mut self, entry: &Arc<Entry>, has_written: bool, rng: &mut impl Rng) {
         let call = entry.transaction.call;
         if has_written {
             self.furthest.remove(&call);
@@ -49,7 +49,7 @@ impl Successes {
     }
 
     /// Adds an entry that reverted after entering `blocks` basic blocks.
-    pub(super) fn add_revert(&mut self, entry: &Arc<Entry>, blocks: usize) {
+    pub(crate) fn add_revert(&mut self, entry: &Arc<Entry>, blocks: usize) {
         let call = entry.transaction.call;
         if !self.has_written(call)
             && !entry.state.is_impossible
@@ -60,36 +60,36 @@ impl Successes {
     }
 
     /// Whether a call of a function has succeeded.
-    pub(super) fn has(&self, call: CallId) -> bool {
+    pub(crate) fn has(&self, call: CallId) -> bool {
         self.examples.contains_key(&call)
     }
 
     /// Whether a call of a function has changed storage.
-    pub(super) fn has_written(&self, call: CallId) -> bool {
+    pub(crate) fn has_written(&self, call: CallId) -> bool {
         self.writers.contains(&call)
     }
 
     /// Whether an entry is known to succeed.
-    pub(super) fn includes(&self, entry: &Entry) -> bool {
+    pub(crate) fn includes(&self, entry: &Entry) -> bool {
         self.edges.contains(&entry.edges)
     }
 
-    pub(super) fn example_of(&self, call: CallId, rng: &mut impl Rng) -> Option<Arc<Entry>> {
+    pub(crate) fn example_of(&self, call: CallId, rng: &mut impl Rng) -> Option<Arc<Entry>> {
         self.examples.get(&call)?.choose(rng)?.upgrade()
     }
 
     /// An entry that wrote to storage. Each function is as likely as any other, however seldom it succeeds.
-    pub(super) fn any_writer(&self, rng: &mut impl Rng) -> Option<Arc<Entry>> {
+    pub(crate) fn any_writer(&self, rng: &mut impl Rng) -> Option<Arc<Entry>> {
         self.example_of(*self.writers.choose(rng)?, rng)
     }
 
     /// The basic blocks that the furthest revert of a function entered.
-    pub(super) fn progress(&self, call: CallId) -> usize {
+    pub(crate) fn progress(&self, call: CallId) -> usize {
         self.furthest.get(&call).map_or(0, |(blocks, _)| *blocks)
     }
 
     /// The revert that got furthest in a function that has not changed storage.
-    pub(super) fn furthest(&self, call: CallId) -> Option<Arc<Entry>> {
+    pub(crate) fn furthest(&self, call: CallId) -> Option<Arc<Entry>> {
         self.furthest.get(&call)?.1.upgrade()
     }
 }

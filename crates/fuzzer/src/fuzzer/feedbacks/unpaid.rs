@@ -7,11 +7,11 @@ use std::sync::Arc;
 
 /// A call in which a contract has too little ether for a payment.
 #[derive(Debug)]
-pub(super) struct UnpaidCall {
+pub(crate) struct UnpaidCall {
     /// The state before the call.
-    pub(super) state: Arc<State>,
+    pub(crate) state: Arc<State>,
     /// The call.
-    pub(super) transaction: Transaction,
+    pub(crate) transaction: Transaction,
     /// The payment.
-    pub(super) unpaid: Unpaid,
+    pub(crate) unpaid: Unpaid,
 }

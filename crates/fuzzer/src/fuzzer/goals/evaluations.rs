@@ -2,7 +2,7 @@
 //! A rule such as `claimed <= total` is nearest to failing while both are zero, so its distance does not lead to a bug.
 //! A new combination of the functions that wrote its variables may.
 
-use super::{cost::USUAL_GAS, feedback::Facts};
+use crate::fuzzer::{facts::Facts, runner::cost::USUAL_GAS};
 use alloy_primitives::map::HashSet;
 use bellwether_evm::evm::{CheckResult, Edge, Executor};
 use bellwether_search::corpus::State;
@@ -34,10 +34,10 @@ enum CheckId {
 }
 
 /// A successful call that evaluated a check.
-pub(super) struct Evaluation {
-    pub(super) state: Arc<State>,
-    pub(super) call: Transaction,
-    pub(super) reads: Vec<Place>,
+pub(crate) struct Evaluation {
+    pub(crate) state: Arc<State>,
+    pub(crate) call: Transaction,
+    pub(crate) reads: Vec<Place>,
     /// The number of distinct functions whose writes it read.
     writers: usize,
     /// Its calls, with extra ones for oddities, long waits and much gas. A wait may end a phase for good, or lengthen each later loop.
@@ -45,7 +45,7 @@ pub(super) struct Evaluation {
 }
 
 #[derive(Default)]
-pub(super) struct Evaluations {
+pub(crate) struct Evaluations {
     checks: Vec<CheckCorpus>,
 }
 
@@ -63,7 +63,7 @@ struct Kept {
 
 impl Evaluations {
     /// Considers a transaction, which passed the open `assertions`.
-    pub(super) fn observe(&mut self, facts: &Facts<'_>, assertions: &[Edge]) {
+    pub(crate) fn observe(&mut self, facts: &Facts<'_>, assertions: &[Edge]) {
         if !facts.succeeded() || facts.state.is_impossible || facts.state.depth >= facts.max_depth {
             return;
         }
@@ -84,7 +84,7 @@ impl Evaluations {
     }
 
     /// Drops the evaluations of the checks that the executor's last call broke.
-    pub(super) fn close_broken(&mut self, executor: &Executor) {
+    pub(crate) fn close_broken(&mut self, executor: &Executor) {
         let is_broken = |id: CheckId| match id {
             CheckId::Assertion(edge) => executor.observation().branches.iter().any(|branch| Edge::of(branch) == edge),
             CheckId::Annotation(id) => executor
@@ -98,12 +98,12 @@ impl Evaluations {
         }
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.checks.iter().all(|corpus| corpus.kept.is_empty())
     }
 
     /// An evaluation of an open check. Each check is as likely as any other.
-    pub(super) fn pick(&mut self, rng: &mut impl Rng) -> Option<Arc<Evaluation>> {
+    pub(crate) fn pick(&mut self, rng: &mut impl Rng) -> Option<Arc<Evaluation>> {
         let corpus = self.checks.choose_weighted_mut(rng, |corpus| u32::from(!corpus.kept.is_empty())).ok()?;
         let kept = corpus.kept.choose_weighted_mut(rng, Kept::promise).ok()?;
         kept.picks += 1;
@@ -111,7 +111,7 @@ impl Evaluations {
     }
 
     /// Drops the evaluations whose states are not among the `kept` pointers.
-    pub(super) fn retain(&mut self, kept: &HashSet<usize>) {
+    pub(crate) fn retain(&mut self, kept: &HashSet<usize>) {
         for corpus in &mut self.checks {
             corpus.kept.retain(|own| kept.contains(&(Arc::as_ptr(&own.evaluation.state) as usize)));
             corpus.kinds.clear();

@@ -1,14 +1,16 @@
 //! The [`Frontier`] keeps the states that came nearest to each [`Aim`], whether or not they took a new edge. Each part of a
 //! condition has its own distance: the edges before a branch show at which part `a && b` stopped.
 
-use super::{
-    examples::Examples,
-    feedback::{Facts, Feedback},
-    open_checks::OpenChecks,
-    target_distance::{behind, distance_to_target},
-};
 use crate::{
     coverage::variables::checked_functions,
+    fuzzer::{
+        facts::{Facts, Feedback},
+        feedbacks::examples::Examples,
+        goals::{
+            open_checks::OpenChecks,
+            target_distance::{behind, distance_to_target},
+        },
+    },
     session::Session,
     target::{asserting, fails_check},
 };
@@ -52,7 +54,7 @@ const FRESH: u64 = 64;
 
 /// Something that no call has done yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) enum Aim {
+pub(crate) enum Aim {
     Edge(Edge),
     /// An edge through which another function of the harness has failed, in a call of this function.
     SharedCheck(CallId, Edge),
@@ -66,12 +68,12 @@ pub(super) enum Aim {
 
 /// A call that missed an aim, with its state.
 #[derive(Clone)]
-pub(super) struct Miss {
-    pub(super) state: Arc<State>,
-    pub(super) call: Transaction,
-    pub(super) path: Path,
-    pub(super) distance: U256,
-    pub(super) part: u64,
+pub(crate) struct Miss {
+    pub(crate) state: Arc<State>,
+    pub(crate) call: Transaction,
+    pub(crate) path: Path,
+    pub(crate) distance: U256,
+    pub(crate) part: u64,
 }
 
 /// The nearest miss of one part, by its absolute or its relative distance.
@@ -89,7 +91,7 @@ impl Nearest {
 }
 
 /// The misses of one aim.
-pub(super) struct Front {
+pub(crate) struct Front {
     aim: Aim,
     /// Whether reaching the aim breaks an assertion, a property or an annotation, or sets a flag that another aim needs.
     is_check: bool,
@@ -101,18 +103,18 @@ pub(super) struct Front {
     /// Misses with other values in `places`, and those that were once the nearest.
     others: Vec<Miss>,
     /// The storage that any part is known to read.
-    pub(super) places: Vec<Place>,
+    pub(crate) places: Vec<Place>,
     combinations: HashSet<u64>,
     /// The transactions that were spent on it, of which progress forgives most.
     spent: u64,
     /// How often it came nearer.
-    pub(super) gains: u64,
+    pub(crate) gains: u64,
     /// The least distance since a stage reset it.
-    pub(super) latest: Option<U256>,
+    pub(crate) latest: Option<U256>,
 }
 
 #[derive(Default)]
-pub(super) struct Frontier {
+pub(crate) struct Frontier {
     fronts: Vec<Front>,
     indices: HashMap<Aim, usize>,
     /// The assertions whose branches are in generated code, as with via-IR.
@@ -120,14 +122,14 @@ pub(super) struct Frontier {
     /// The checks that have failed only in sequences that triage rejected. They are covered, and still open.
     rejected: Vec<(Edge, Violation)>,
     /// The failing edges of the open assertions that the last transaction passed.
-    pub(super) passed_checks: Vec<Edge>,
+    pub(crate) passed_checks: Vec<Edge>,
     /// The functions that may evaluate a check, or write what it reads.
-    pub(super) checked_functions: Vec<CallId>,
-    pub(super) open_checks: OpenChecks,
+    pub(crate) checked_functions: Vec<CallId>,
+    pub(crate) open_checks: OpenChecks,
 }
 
 impl Aim {
-    pub(super) fn goal(self) -> Goal {
+    pub(crate) fn goal(self) -> Goal {
         match self {
             Self::Edge(edge) | Self::SharedCheck(_, edge) => Goal::Edge(edge),
             Self::Verdict(_, index) => Goal::Verdict(index),
@@ -162,7 +164,7 @@ impl Aim {
             || program.range(edge.pc).is_some_and(|range| edit.has_check_at(&session.harness.build, range))
     }
 
-    pub(super) fn is_check(self, session: &Session) -> bool {
+    pub(crate) fn is_check(self, session: &Session) -> bool {
         let Self::Edge(edge) = self else { return !matches!(self, Self::Change(..)) };
         behind(session, Objective::Edge(edge)).is_some_and(|block| fails_check(&session.harness, block))
     }
@@ -222,7 +224,7 @@ impl Feedback for Frontier {
 }
 
 impl Frontier {
-    pub(super) fn new(session: &Session) -> Self {
+    pub(crate) fn new(session: &Session) -> Self {
         Self {
             checked_functions: checked_functions(&session.harness),
             open_checks: OpenChecks::of(session),
@@ -231,7 +233,7 @@ impl Frontier {
     }
 
     /// Considers a call that missed an aim at one part of its condition. Its path is made only if it is kept.
-    pub(super) fn add(
+    pub(crate) fn add(
         &mut self,
         session: &Session,
         aim: Aim,
@@ -253,7 +255,7 @@ impl Frontier {
     }
 
     /// Aims at the writes that the last step before a state left idle, unless its function has changed those variables.
-    pub(super) fn add_idle_writes(&mut self, session: &Session, examples: &Examples, after: &State) {
+    pub(crate) fn add_idle_writes(&mut self, session: &Session, examples: &Examples, after: &State) {
         let Some((before, step)) = after.own_step() else { return };
         if !session.harness.is_fuzzed_instance(step.call.call.target) || after.is_impossible {
             return;
@@ -268,7 +270,7 @@ impl Frontier {
         }
     }
 
-    pub(super) fn is_open(&self, aim: Aim, session: &Session, examples: &Examples) -> bool {
+    pub(crate) fn is_open(&self, aim: Aim, session: &Session, examples: &Examples) -> bool {
         match aim {
             Aim::Edge(edge) => self.is_open_edge(edge, session),
             Aim::SharedCheck(function, edge) => self.open_checks.would_fail_at(function, edge),
@@ -283,14 +285,14 @@ impl Frontier {
     }
 
     /// Keeps the check that failed in a run open, unless a finding settles it.
-    pub(super) fn keep_open(&mut self, session: &Session, violation: Violation, observation: &Observation) {
+    pub(crate) fn keep_open(&mut self, session: &Session, violation: Violation, observation: &Observation) {
         if self.rejected.iter().all(|(_, known)| *known != violation) && !session.findings.settles(&violation) {
             let failed = observation.branches.iter().map(Edge::of).rfind(|edge| Aim::Edge(*edge).is_check(session));
             self.rejected.extend(failed.map(|edge| (edge, violation)));
         }
     }
 
-    pub(super) fn front(&mut self, aim: Aim) -> Option<&mut Front> {
+    pub(crate) fn front(&mut self, aim: Aim) -> Option<&mut Front> {
         self.fronts.get_mut(*self.indices.get(&aim)?)
     }
 
@@ -322,35 +324,35 @@ impl Frontier {
     }
 
     /// Finds the aims that lead to the open targets.
-    pub(super) fn steer(&mut self, session: &Session) {
+    pub(crate) fn steer(&mut self, session: &Session) {
         for front in &mut self.fronts {
             front.leads_to_target = front.aim.leads_to_target(session);
         }
     }
 
     /// The functions whose calls have missed a branch that leads to a target.
-    pub(super) fn functions_before_targets(&self) -> impl Iterator<Item = CallId> {
+    pub(crate) fn functions_before_targets(&self) -> impl Iterator<Item = CallId> {
         let leading = self.fronts.iter().filter(|front| front.leads_to_target);
         leading.filter_map(|front| Some(front.nearest.first()?.miss.call.call))
     }
 
     /// The most work that a check has had since it came nearer. `None` if no check has a distance.
-    pub(super) fn longest_stall(&self) -> Option<u64> {
+    pub(crate) fn longest_stall(&self) -> Option<u64> {
         self.fronts.iter().filter(|front| front.is_check).map(|front| front.spent).max()
     }
 
     /// Whether it has a check, or a branch that leads to a target.
-    pub(super) fn has_urgent_aim(&self) -> bool {
+    pub(crate) fn has_urgent_aim(&self) -> bool {
         self.fronts.iter().any(Front::is_urgent)
     }
 
     /// Whether a call has evaluated a new check, and its search is not hopeless.
-    pub(super) fn has_way_to_new_check(&self) -> bool {
+    pub(crate) fn has_way_to_new_check(&self) -> bool {
         self.fronts.iter().any(|front| front.is_new_check && front.spent < HOPELESS && !front.nearest.is_empty())
     }
 
     /// An open aim and a miss to start from. The more work was spent on one since it came nearer, the less likely it is.
-    pub(super) fn pick(
+    pub(crate) fn pick(
         &mut self,
         session: &Session,
         examples: &Examples,
@@ -380,14 +382,14 @@ impl Frontier {
     }
 
     /// A miss of any open check. Each check is as likely as any other.
-    pub(super) fn pick_check(&self, rng: &mut impl Rng) -> Option<Miss> {
+    pub(crate) fn pick_check(&self, rng: &mut impl Rng) -> Option<Miss> {
         let front =
             self.fronts.choose_weighted(rng, |front| u32::from(front.is_check && !front.nearest.is_empty())).ok()?;
         Some(front.nearest.choose(rng)?.miss.clone())
     }
 
     /// Whether a call of a function came nearer to an open check than any miss that is kept.
-    pub(super) fn is_nearer_to_check(&self, function: CallId, observation: &Observation) -> bool {
+    pub(crate) fn is_nearer_to_check(&self, function: CallId, observation: &Observation) -> bool {
         let mut context = 0;
         for branch in &observation.branches {
             let missed = Edge::of(branch).other();
@@ -411,7 +413,7 @@ impl Frontier {
     }
 
     /// Charges work that came no nearer. It weighs less near an edit, and more in a dependency or a library.
-    pub(super) fn charge(&mut self, session: &Session, aim: Aim, part: u64, transactions: u64) {
+    pub(crate) fn charge(&mut self, session: &Session, aim: Aim, part: u64, transactions: u64) {
         let Some(front) = self.front(aim) else { return };
         let factor = match aim {
             Aim::SharedCheck(..) | Aim::Verdict(..) | Aim::Flag(_) | Aim::Change(..) => 4,
@@ -429,7 +431,7 @@ impl Frontier {
     }
 
     /// Forgives the work on the aims that read a variable, which has just got a new writer or its first change.
-    pub(super) fn wake(&mut self, variable: Variable) {
+    pub(crate) fn wake(&mut self, variable: Variable) {
         for front in self.fronts.iter_mut().filter(|front| front.places.iter().any(|place| place.variable == variable))
         {
             front.spent = 0;
@@ -440,7 +442,7 @@ impl Frontier {
     }
 
     /// Drops the misses whose states are not among the `kept` pointers.
-    pub(super) fn retain(&mut self, kept: &HashSet<usize>) {
+    pub(crate) fn retain(&mut self, kept: &HashSet<usize>) {
         let is_kept = |miss: &Miss| miss.state.depth == 0 || kept.contains(&(Arc::as_ptr(&miss.state) as usize));
         for front in &mut self.fronts {
             front.nearest.retain(|nearest| is_kept(&nearest.miss));
@@ -503,7 +505,7 @@ impl Front {
     }
 
     /// Adds storage that a part reads.
-    pub(super) fn watch(&mut self, places: &[Place]) {
+    pub(crate) fn watch(&mut self, places: &[Place]) {
         for place in places {
             match self.places.iter().position(|known| known.variable == place.variable) {
                 Some(index) => self.places[index] = place.clone(),
@@ -515,7 +517,7 @@ impl Front {
 
     /// Keeps a miss whose state has a new combination of values in the watched storage. So progress on `b` counts
     /// while `a && b` stops at `a`.
-    pub(super) fn consider(&mut self, miss: Miss) {
+    pub(crate) fn consider(&mut self, miss: Miss) {
         let values = self.places.iter().map(|place| place.value_in(&miss.state.snapshot));
         // Counters and flags count by their values, and amounts by their sizes.
         let class = |word: U256| if word.bit_len() <= 5 { word.to() } else { 32 + word.bit_len() as u64 / 32 };

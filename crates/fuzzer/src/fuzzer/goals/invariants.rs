@@ -9,7 +9,7 @@ use bellwether_evm::{
 };
 use bellwether_oracle::oracle::Violation;
 use bellwether_search::corpus::State;
-use bellwether_world::input::CallId;
+use bellwether_world::input::{CallId, CallTable};
 use rand::{Rng, RngExt};
 use revm::bytecode::opcode;
 use std::{collections::BTreeMap, sync::Arc};
@@ -26,12 +26,12 @@ const BLOCK_READS: [u8; 6] =
     [opcode::TIMESTAMP, opcode::NUMBER, opcode::BLOCKHASH, opcode::DIFFICULTY, opcode::BASEFEE, opcode::COINBASE];
 
 /// A state whose invariants were not called yet.
-pub(super) struct Unchecked {
-    pub(super) state: Arc<State>,
+pub(crate) struct Unchecked {
+    pub(crate) state: Arc<State>,
     /// The changes since the last state that was checked.
-    pub(super) changes: Changes,
+    pub(crate) changes: Changes,
     /// Whether the state was added to the corpus.
-    pub(super) is_new: bool,
+    pub(crate) is_new: bool,
 }
 
 #[derive(Default)]
@@ -43,17 +43,17 @@ struct Invariant {
 }
 
 #[derive(Default)]
-pub(super) struct Invariants {
+pub(crate) struct Invariants {
     known: BTreeMap<CallId, Invariant>,
     /// The states that await a check, oldest first.
-    pub(super) unchecked: Vec<Unchecked>,
+    pub(crate) unchecked: Vec<Unchecked>,
     /// The gas spent on invariant calls.
-    pub(super) gas: u64,
+    pub(crate) gas: u64,
 }
 
 impl Invariants {
     /// Adds the reads of the executor's last call, which ran this invariant.
-    pub(super) fn learn(&mut self, call: CallId, executor: &Executor, programs: &Programs) {
+    pub(crate) fn learn(&mut self, call: CallId, executor: &Executor, programs: &Programs) {
         let (Invariant { reads, scanned, .. }, observation) =
             (self.known.entry(call).or_default(), executor.observation());
         executor.add_reads(reads);
@@ -72,24 +72,35 @@ impl Invariants {
     }
 
     /// The same for a fast call. A path that reads the block or a balance is learned when its new code runs in full.
-    pub(super) fn learn_fast(&mut self, call: CallId, run: &FastRun<'_>) {
+    pub(crate) fn learn_fast(&mut self, call: CallId, run: &FastRun<'_>) {
         if let Some(invariant) = self.known.get_mut(&call) {
             run.add_reads(&mut invariant.reads);
         }
     }
 
     /// Records a violation if the call is an invariant.
-    pub(super) fn record_violation(&mut self, call: CallId, violation: Violation) {
+    pub(crate) fn record_violation(&mut self, call: CallId, violation: Violation) {
         self.known.entry(call).and_modify(|invariant| invariant.violation = Some(violation));
     }
 
     /// Whether an invariant may end differently after these changes.
-    pub(super) fn is_affected(&self, call: CallId, changes: &Changes) -> bool {
+    pub(crate) fn is_affected(&self, call: CallId, changes: &Changes) -> bool {
         self.known.get(&call).is_none_or(|invariant| invariant.reads.is_affected_by(changes))
     }
 
+    /// The invariants that may end differently after these changes.
+    pub(crate) fn affected<'a>(&'a self, calls: &'a CallTable, changes: &'a Changes) -> impl Iterator<Item = CallId> {
+        all(calls).filter(|call| self.is_affected(*call, changes))
+    }
+
+    /// The changes of the executor's last call, if they may break an invariant.
+    pub(crate) fn changes_to_check(&self, calls: &CallTable, executor: &Executor) -> Option<Changes> {
+        all(calls).next()?;
+        Some(executor.changes()).filter(|changes| self.affected(calls, changes).next().is_some())
+    }
+
     /// Whether an invariant is left out of this check because it is reported already.
-    pub(super) fn is_skipped(&self, call: CallId, session: &Session, rng: &mut impl Rng) -> bool {
+    pub(crate) fn is_skipped(&self, call: CallId, session: &Session, rng: &mut impl Rng) -> bool {
         let violation = self.known.get(&call).and_then(|invariant| invariant.violation);
         violation.is_some_and(|violation| session.findings.get(&violation).is_some())
             && !rng.random_ratio(1, REPORTED_INTERVAL)
@@ -97,7 +108,7 @@ impl Invariants {
 
     /// The latest unchecked state that is worth checking, given the gas of all full runs, `all_gas`. The changes of skipped
     /// ancestors are merged into the result.
-    pub(super) fn next(&mut self, all_gas: u64) -> Option<Unchecked> {
+    pub(crate) fn next(&mut self, all_gas: u64) -> Option<Unchecked> {
         loop {
             let mut next = self.unchecked.pop()?;
             if self.gas <= all_gas / 100 * MAX_SHARE {
@@ -116,4 +127,10 @@ impl Invariants {
             }
         }
     }
+}
+
+/// The properties that must hold in every state.
+pub(crate) fn all(calls: &CallTable) -> impl Iterator<Item = CallId> {
+    let properties = calls.rules().properties.iter();
+    properties.filter(|property| property.kind.holds_in_all_states()).map(|property| property.call)
 }

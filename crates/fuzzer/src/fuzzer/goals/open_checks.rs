@@ -11,7 +11,7 @@ use rand::{Rng, seq::IndexedRandom};
 const DECIDING_BRANCHES: usize = 3;
 
 #[derive(Default)]
-pub(super) struct OpenChecks {
+pub(crate) struct OpenChecks {
     /// The functions that have not failed, in ascending order.
     functions: Vec<CallId>,
     /// The edges at the end of failing runs that no passing run has taken since.
@@ -19,7 +19,7 @@ pub(super) struct OpenChecks {
 }
 
 impl OpenChecks {
-    pub(super) fn of(session: &Session) -> Self {
+    pub(crate) fn of(session: &Session) -> Self {
         let harness = &session.harness;
         let mut functions = harness.calls.calls().to_vec();
         functions.retain(|call| harness.is_assertion_test(*call) && harness.calls.property(*call).is_none());
@@ -28,21 +28,21 @@ impl OpenChecks {
     }
 
     /// Any function that has not failed. `None` if there is none.
-    pub(super) fn pick(&self, rng: &mut impl Rng) -> Option<CallId> {
+    pub(crate) fn pick(&self, rng: &mut impl Rng) -> Option<CallId> {
         self.functions.choose(rng).copied()
     }
 
-    pub(super) fn is_open(&self, function: CallId) -> bool {
+    pub(crate) fn is_open(&self, function: CallId) -> bool {
         self.functions.binary_search(&function).is_ok()
     }
 
     /// Whether a function has not failed, and would if it took this edge.
-    pub(super) fn would_fail_at(&self, function: CallId, edge: Edge) -> bool {
+    pub(crate) fn would_fail_at(&self, function: CallId, edge: Edge) -> bool {
         self.failing_edges.contains(&edge) && self.is_open(function)
     }
 
     /// Learns from the first run in which a function failed an assertion.
-    pub(super) fn add_failure(&mut self, function: CallId, observation: &Observation) {
+    pub(crate) fn add_failure(&mut self, function: CallId, observation: &Observation) {
         let Ok(index) = self.functions.binary_search(&function) else { return };
         self.functions.remove(index);
         let last_branches = observation.branches.iter().rev().filter(|branch| branch.in_source);
@@ -54,12 +54,12 @@ impl OpenChecks {
     }
 
     /// Learns that a passing run took this edge.
-    pub(super) fn add_passing_edge(&mut self, edge: Edge) {
+    pub(crate) fn add_passing_edge(&mut self, edge: Edge) {
         self.failing_edges.retain(|failing| *failing != edge);
     }
 
     /// Closes the functions that have failed in any fuzzer of the session.
-    pub(super) fn close_failed(&mut self, records: &CallRecords) {
+    pub(crate) fn close_failed(&mut self, records: &CallRecords) {
         self.functions.retain(|function| records.0.get(function).is_none_or(|record| record.violations.is_empty()));
     }
 }

@@ -1,30 +1,32 @@
 //! [`TargetCalls`] knows the functions that changed state while they ran targets.
 
-use super::feedback::{Facts, Feedback};
-use crate::target::{At, Targets};
+use crate::{
+    fuzzer::facts::{Facts, Feedback},
+    target::{At, Targets},
+};
 use alloy_primitives::map::HashSet;
 use bellwether_world::input::CallId;
 use rand::{Rng, seq::IteratorRandom};
 use std::collections::BTreeSet;
 
 #[derive(Debug)]
-pub(super) struct TargetCalls {
+pub(crate) struct TargetCalls {
     /// The blocks of the targets that were open at the start.
     targets: HashSet<At>,
     functions: BTreeSet<CallId>,
 }
 
 impl TargetCalls {
-    pub(super) fn of(targets: &Targets) -> Self {
+    pub(crate) fn of(targets: &Targets) -> Self {
         let guiding = if targets.guide() { targets.open_blocks() } else { Vec::new() };
         Self { targets: guiding.into_iter().collect(), functions: BTreeSet::new() }
     }
 
-    pub(super) fn has_targets(&self) -> bool {
+    pub(crate) fn has_targets(&self) -> bool {
         !self.targets.is_empty()
     }
 
-    pub(super) fn function(&self, rng: &mut impl Rng) -> Option<CallId> {
+    pub(crate) fn function(&self, rng: &mut impl Rng) -> Option<CallId> {
         self.functions.iter().copied().choose(rng)
     }
 }

@@ -9,29 +9,29 @@ use bellwether_evm::{
 use bellwether_search::{corpus::Objective, search::TargetDistance};
 
 /// The distance from an objective to the closest open target.
-pub(super) fn distance_to_target(session: &Session, objective: Objective) -> TargetDistance {
-    if !session.techniques.orders_objectives() || !session.targets.guide() {
+pub(crate) fn distance_to_target(session: &Session, objective: Objective) -> TargetDistance {
+    if !session.settings.techniques.orders_objectives() || !session.targets.guide() {
         return TargetDistance::Unguided;
     }
-    if !session.is_steering() && !session.has_open_check() {
+    if !session.steering.is_steering() && !session.has_open_check() {
         return TargetDistance::Unguided;
     }
     let Some((program, block)) = behind(session, objective) else { return TargetDistance::Blocks(u32::MAX) };
     if session.targets.is_open_at((program, block)) {
         return TargetDistance::Zero;
     }
-    if !session.is_steering() {
+    if !session.steering.is_steering() {
         return TargetDistance::Blocks(u32::MAX);
     }
     let is_own = session.harness.programs.get(program).contract == session.harness.contract;
     // The graph of a dependency without targets gives no distances.
-    let distance = |lookahead: &mut Lookahead| match !session.is_large_test(program)
+    let distance = |lookahead: &mut Lookahead| match !session.steering.is_large_test(program)
         && (is_own || lookahead.has_targets_in(program))
     {
         true => lookahead.blocks_to_target(program, block),
         false => Some(u32::MAX),
     };
-    match session.look_ahead(distance) {
+    match session.steering.look_ahead(distance) {
         Some(blocks) => TargetDistance::Blocks(blocks),
         None if is_own => TargetDistance::Unreachable,
         // The code that called this contract may still reach a target.
@@ -40,7 +40,7 @@ pub(super) fn distance_to_target(session: &Session, objective: Objective) -> Tar
 }
 
 /// The block that an edge enters.
-pub(super) fn behind(session: &Session, objective: Objective) -> Option<(ProgramId, BlockId)> {
+pub(crate) fn behind(session: &Session, objective: Objective) -> Option<(ProgramId, BlockId)> {
     let (Objective::Edge(Edge { program: id, pc, taken })
     | Objective::EdgeInContext { edge: Edge { program: id, pc, taken }, .. }) = objective
     else {

@@ -28,7 +28,7 @@ const MAX_SURCHARGE: u64 = 16;
 
 /// The experiments that an oracle can afford.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Room {
+pub(crate) enum Room {
     None,
     /// Only those of a kind that it has not tried.
     ForNew,
@@ -36,7 +36,7 @@ pub(super) enum Room {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Experiments {
+pub(crate) struct Experiments {
     /// All work of the fuzzer, with its experiments.
     all_work: u64,
     spent: PerAccount<u64>,
@@ -55,31 +55,31 @@ pub(super) struct Experiments {
 
 impl Experiments {
     /// Takes over what the sessions of earlier builds have learned.
-    pub(super) fn join(&mut self, session: &Session) {
+    pub(crate) fn join(&mut self, session: &Session) {
         let rejections = session.shared.rejections();
         (self.rejected_earlier, self.fruitless) = (rejections.before(session.generation), rejections.fruitless);
     }
 
-    pub(super) fn begin_slice(&mut self, session: &Session, is_suspended: bool) {
+    pub(crate) fn begin_slice(&mut self, session: &Session, is_suspended: bool) {
         self.is_suspended = is_suspended;
         self.is_during_edit = session.is_due_for_edit() && !session.is_nearly_quiet();
     }
 
     /// Counts work of the fuzzer, of which experiments get their share.
-    pub(super) fn count_work(&mut self, work: u64) {
+    pub(crate) fn count_work(&mut self, work: u64) {
         self.all_work += work;
     }
 
-    pub(super) fn all_work(&self) -> u64 {
+    pub(crate) fn all_work(&self) -> u64 {
         self.all_work
     }
 
     /// The work of all experiments.
-    pub(super) fn spent(&self) -> u64 {
+    pub(crate) fn spent(&self) -> u64 {
         self.spent.iter().sum()
     }
 
-    pub(super) fn spent_with_unsampled(&self) -> u64 {
+    pub(crate) fn spent_with_unsampled(&self) -> u64 {
         self.spent() + self.spent_in_full
     }
 
@@ -92,20 +92,20 @@ impl Experiments {
 
     /// Whether even the first experiment on a candidate has to wait. At other times than after an edit it never does, since
     /// the run may end first.
-    pub(super) fn is_closed(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         self.is_during_edit && self.spent() >= self.allowed()
     }
 
-    pub(super) fn is_during_edit(&self) -> bool {
+    pub(crate) fn is_during_edit(&self) -> bool {
         self.is_during_edit
     }
 
-    pub(super) fn charge_in_full(&mut self, work: u64) {
+    pub(crate) fn charge_in_full(&mut self, work: u64) {
         self.spent_in_full += work;
     }
 
     /// Keeps a call until there is room, unless its function has shown this candidate before.
-    pub(super) fn postpone(&mut self, violation: Violation, state: &Arc<State>, transaction: &Transaction) {
+    pub(crate) fn postpone(&mut self, violation: Violation, state: &Arc<State>, transaction: &Transaction) {
         let is_last = |(before, last): &(Arc<State>, Transaction)| Arc::ptr_eq(before, state) && last == transaction;
         if self.postponed.insert((violation, transaction.call)) && !self.backlog.back().is_some_and(is_last) {
             self.backlog.push_back((state.clone(), transaction.clone()));
@@ -113,7 +113,7 @@ impl Experiments {
     }
 
     /// The next call of the backlog. Those of its candidates that again find no room may return to it.
-    pub(super) fn take_due(&mut self) -> Option<(Arc<State>, Transaction)> {
+    pub(crate) fn take_due(&mut self) -> Option<(Arc<State>, Transaction)> {
         if self.is_closed() {
             return None;
         }
@@ -123,7 +123,7 @@ impl Experiments {
     }
 
     /// The room of the oracle with this account.
-    pub(super) fn room(&self, account: usize) -> Room {
+    pub(crate) fn room(&self, account: usize) -> Room {
         let allowed = self.allowed();
         let surcharge = (1 + self.fruitless[account] / SECOND).min(MAX_SURCHARGE);
         if self.spent() >= allowed {
@@ -136,17 +136,17 @@ impl Experiments {
     }
 
     /// Whether an earlier build rejected any experiment.
-    pub(super) fn has_rejections(&self) -> bool {
+    pub(crate) fn has_rejections(&self) -> bool {
         !self.rejected_earlier.is_empty()
     }
 
     /// The result of an experiment on an earlier build, unless there is time to repeat it. Its states may differ now.
-    pub(super) fn standing_rejection(&self, subject: &Subject) -> Option<&Rejected> {
+    pub(crate) fn standing_rejection(&self, subject: &Subject) -> Option<&Rejected> {
         let has_time = !self.is_during_edit && 2 * SHARE * self.spent() < self.all_work;
         self.rejected_earlier.get(subject).filter(|_| !has_time)
     }
 
-    pub(super) fn charge(&mut self, session: &Session, account: usize, work: u64, has_found: bool) {
+    pub(crate) fn charge(&mut self, session: &Session, account: usize, work: u64, has_found: bool) {
         self.spent[account] += work;
         let fruitless = &mut session.shared.rejections().fruitless[account];
         *fruitless = if has_found { 0 } else { *fruitless + work };

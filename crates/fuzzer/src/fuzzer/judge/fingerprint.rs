@@ -21,7 +21,7 @@ enum Caller {
 
 /// A fingerprint of how a call was reached: its path, the functions called before it, their senders, and whether
 /// another sender passed its sender's address, which may be a gift or a grant.
-pub(super) fn fingerprint(before: &State, last: &Transaction, path: u64, calls: &CallTable) -> u64 {
+pub(crate) fn fingerprint(before: &State, last: &Transaction, path: u64, calls: &CallTable) -> u64 {
     let caller = |sender: Address| match sender {
         same if same == last.sender => Caller::Same,
         other if is_deployer(other) => Caller::Deployer,

@@ -11,16 +11,16 @@ const MAX_SAMPLES: u8 = 3;
 const FREE_RUNS: u64 = 500;
 
 #[derive(Default)]
-pub(super) struct Histories {
+pub(crate) struct Histories {
     /// The number of samples, by the function and an earlier one.
     samples: HashMap<(CallId, CallId), u8>,
     /// The runs that those samples took.
-    pub(super) spent: u64,
+    pub(crate) spent: u64,
 }
 
 impl Histories {
     /// Whether to sample a call on this state, when `earned` runs have been added to the budget.
-    pub(super) fn admit(&mut self, state: &State, call: CallId, earned: u64) -> bool {
+    pub(crate) fn admit(&mut self, state: &State, call: CallId, earned: u64) -> bool {
         let most = self.most_samples(earned);
         if most == 0 {
             return false;

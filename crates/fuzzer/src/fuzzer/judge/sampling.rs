@@ -3,9 +3,12 @@
 //! first call with each kind of effect may overdraw that share.
 //! [`Experiments`] bounds the cost of it all.
 
-use super::{
-    experiments::{Experiments, Room},
-    histories::Histories,
+use crate::fuzzer::{
+    effort::Effort,
+    judge::{
+        experiments::{Experiments, Room},
+        histories::Histories,
+    },
 };
 use alloy_primitives::map::HashMap;
 use bellwether_evm::evm::{Executor, Outcome, Status};
@@ -56,16 +59,16 @@ struct Kind {
 
 /// Calls that share a budget: they have the same kind and path bucket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) struct SampleGroup(Kind, u64);
+pub(crate) struct SampleGroup(Kind, u64);
 
 impl SampleGroup {
     /// Tells the kinds of one function's calls apart, on any build.
-    pub(super) fn detail(self) -> u64 {
+    pub(crate) fn detail(self) -> u64 {
         2 * self.0.effect as u64 + u64::from(self.0.is_by_user)
     }
 
     /// The group of the executor's last call. `None` if the call failed without a panic.
-    pub(super) fn of(call: &Transaction, executor: &Executor, outcome: &Outcome) -> Option<Self> {
+    pub(crate) fn of(call: &Transaction, executor: &Executor, outcome: &Outcome) -> Option<Self> {
         let seen = executor.observation();
         let effect = if outcome.status != Status::Success {
             panics(outcome).then_some(Effect::Panic)?
@@ -88,11 +91,7 @@ impl SampleGroup {
 }
 
 #[derive(Default)]
-pub(super) struct Sampling {
-    /// While set, every call is sampled, without using up the share.
-    pub(super) takes_all: bool,
-    /// The same for the oracle that checks token standards, as far as [`Experiments`] has room.
-    pub(super) takes_conformance: bool,
+pub(crate) struct Sampling {
     spent: HashMap<SampleGroup, PerOracle<u64>>,
     /// The transaction count at which each kind of call may overdraw again.
     due: HashMap<Kind, PerOracle<u64>>,
@@ -108,13 +107,19 @@ fn allowed(clock: u64) -> u64 {
 
 impl Sampling {
     /// Which oracles skip a call of this group, after `clock` transactions.
-    pub(super) fn skipped(&self, group: SampleGroup, clock: u64, experiments: &Experiments) -> PerOracle<bool> {
+    pub(crate) fn skipped(
+        &self,
+        group: SampleGroup,
+        effort: Effort,
+        clock: u64,
+        experiments: &Experiments,
+    ) -> PerOracle<bool> {
         let allowed = allowed(clock);
         let [spent, due] = [self.spent.get(&group), self.due.get(&group.0)].map(|it| it.copied().unwrap_or_default());
         let has_effect = matches!(group.0.effect, Effect::Storage | Effect::Assets);
         let share = if has_effect { allowed } else { allowed / IDLE_DIVISOR };
         std::array::from_fn(|at| {
-            if self.takes_conformance {
+            if effort == Effort::Conformance {
                 let checks_conformance = sampled().nth(at).is_some_and(|oracle| oracle.traits().checks_conformance);
                 return !checks_conformance || group.0.effect == Effect::Panic || experiments.room(at) == Room::None;
             }
@@ -122,8 +127,8 @@ impl Sampling {
             let is_affordable = self.total[at] < 2 * allowed && spent[at] * self.groups[at] <= share;
             let limit = if group.0.effect == Effect::Assets && due[at] == 0 { RESERVE } else { OVERDRAFT };
             let has_room = || experiments.room(at) >= if due[at] == 0 { Room::ForNew } else { Room::ForAll };
-            let is_taken =
-                self.takes_all || (is_affordable || is_first && self.total[at] < clock / limit) && has_room();
+            let is_taken = effort == Effort::AllOracles
+                || (is_affordable || is_first && self.total[at] < clock / limit) && has_room();
             !is_taken
                 || group.0.effect == Effect::Panic
                     && !sampled().nth(at).is_some_and(|oracle| oracle.traits().samples_panics)
@@ -131,7 +136,7 @@ impl Sampling {
     }
 
     /// The oracle that takes a skipped call after all, because it has judged that kind only after other functions.
-    pub(super) fn revisit(
+    pub(crate) fn revisit(
         &mut self,
         group: SampleGroup,
         skipped: PerOracle<bool>,
@@ -146,12 +151,12 @@ impl Sampling {
         (self.due.get(&kind)?[oracle] > 0 && self.histories.admit(state, kind.call, allowed(clock))).then_some(oracle)
     }
 
-    pub(super) fn count_revisit(&mut self, runs: u64) {
+    pub(crate) fn count_revisit(&mut self, runs: u64) {
         self.histories.spent += runs + OVERHEAD;
     }
 
-    pub(super) fn count(&mut self, group: SampleGroup, oracle: usize, runs: u64, clock: u64) {
-        if self.takes_all || self.takes_conformance {
+    pub(crate) fn count(&mut self, group: SampleGroup, oracle: usize, effort: Effort, runs: u64, clock: u64) {
+        if matches!(effort, Effort::AllOracles | Effort::Conformance) {
             return;
         }
         let spent = &mut self.spent.entry(group).or_default()[oracle];
@@ -173,10 +178,10 @@ mod tests {
             SampleGroup(Kind { call: CallId::main(FunctionId(id)), is_by_user: true, effect: Effect::Assets }, 0)
         });
         let (mut sampling, room) = (Sampling::default(), &Experiments::default());
-        sampling.count(spender, 0, 700, 1_000);
-        assert_eq!([spender, other].map(|it| sampling.skipped(it, 4_000, room)[0]), [true, false]);
-        assert!(sampling.skipped(other, 1_000, room)[0], "the overdraft is limited too");
-        sampling.count(other, 0, 100, 4_000);
-        assert!(sampling.skipped(other, 5_000, room)[0]);
+        sampling.count(spender, 0, Effort::Usual, 700, 1_000);
+        assert_eq!([spender, other].map(|it| sampling.skipped(it, Effort::Usual, 4_000, room)[0]), [true, false]);
+        assert!(sampling.skipped(other, Effort::Usual, 1_000, room)[0], "the overdraft is limited too");
+        sampling.count(other, 0, Effort::Usual, 100, 4_000);
+        assert!(sampling.skipped(other, Effort::Usual, 5_000, room)[0]);
     }
 }

@@ -1,6 +1,6 @@
 //! [`Cost`] counts a fuzzer's work in gas, and caps the gas of functions that would otherwise take most of its time.
 
-use super::patience::Patience;
+use crate::fuzzer::runner::patience::Patience;
 use alloy_primitives::map::{HashMap, HashSet};
 use bellwether_evm::evm::{Observation, Outcome, Status};
 use bellwether_world::{harness::HarnessKind, input::CallId};
@@ -8,7 +8,7 @@ use bellwether_world::{harness::HarnessKind, input::CallId};
 /// The gas above which a call is heavy. Heuristic.
 const CAP: u64 = 1_000_000;
 /// The gas that counts as one transaction where work is shared out. Heuristic.
-pub(super) const USUAL_GAS: u64 = 250_000;
+pub(crate) const USUAL_GAS: u64 = 250_000;
 /// The heavy-call threshold for a test or a handler, which does the work of many transactions. Heuristic.
 const TEST_CAP: u64 = 30_000_000;
 /// The gas that heavy calls may use on top of their share. Heuristic.
@@ -21,19 +21,19 @@ const PROBE_SLACK: u64 = 500_000;
 const BRANCH_GAS: u64 = 5_000;
 
 #[derive(Debug, Default)]
-pub(super) struct Cost {
+pub(crate) struct Cost {
     /// The gas of all work, including triage and deployments.
-    pub(super) total: u64,
+    pub(crate) total: u64,
     /// The part of it that fast runs have spent.
-    pub(super) fast: u64,
+    pub(crate) fast: u64,
     /// The gas of the most expensive step of the first setup.
-    pub(super) largest_step: u64,
+    pub(crate) largest_step: u64,
     /// Whether calls get the full gas limit for now, as a stored sequence does.
-    pub(super) is_uncapped: bool,
-    pub(super) patience: Patience,
+    pub(crate) is_uncapped: bool,
+    pub(crate) patience: Patience,
     heavy: u64,
     /// The gas of the last call.
-    pub(super) last: u64,
+    pub(crate) last: u64,
     is_of_tests: bool,
     /// The functions that had a heavy call.
     heavy_functions: HashSet<CallId>,
@@ -42,33 +42,33 @@ pub(super) struct Cost {
 }
 
 impl Cost {
-    pub(super) fn of(kind: HarnessKind) -> Self {
+    pub(crate) fn of(kind: HarnessKind) -> Self {
         Self { is_of_tests: kind != HarnessKind::Contract, ..Self::default() }
     }
 
     /// The gas above which a call is heavy.
-    pub(super) fn heavy_above(&self) -> u64 {
+    pub(crate) fn heavy_above(&self) -> u64 {
         if self.is_of_tests { TEST_CAP } else { CAP }
     }
 
     /// The cap for the next call of a function; `None` for the full limit.
-    pub(super) fn cap(&self, call: CallId) -> Option<u64> {
+    pub(crate) fn cap(&self, call: CallId) -> Option<u64> {
         (self.heavy > FREE + self.total / HEAVY_SHARE && self.heavy_functions.contains(&call))
             .then(|| self.heavy_above())
     }
 
     /// The gas limit for a call on a synthetic state. There an array may have any length, and a test's limit lets a
     /// loop run for seconds.
-    pub(super) fn probe_cap(&self, call: CallId) -> u64 {
+    pub(crate) fn probe_cap(&self, call: CallId) -> u64 {
         2 * self.largest.get(&call).copied().unwrap_or_default() + PROBE_SLACK
     }
 
     /// Charges a traced run, which mostly repeats the last call and takes several times as long.
-    pub(super) fn count_trace(&mut self) {
+    pub(crate) fn count_trace(&mut self) {
         self.total += 3 * self.last;
     }
 
-    pub(super) fn count(&mut self, call: CallId, outcome: &Outcome, observation: &Observation) {
+    pub(crate) fn count(&mut self, call: CallId, outcome: &Outcome, observation: &Observation) {
         let gas = gas_of(outcome, observation);
         self.total += gas;
         self.last = gas;
@@ -84,7 +84,7 @@ impl Cost {
 }
 
 /// The gas of a run as a measure of time, which leaves out most of the gas that `INVALID` burns.
-pub(super) fn gas_of(outcome: &Outcome, observation: &Observation) -> u64 {
+pub(crate) fn gas_of(outcome: &Outcome, observation: &Observation) -> u64 {
     outcome.gas.min(BRANCH_GAS * (observation.length + 1))
 }
 

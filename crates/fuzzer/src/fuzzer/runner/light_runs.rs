@@ -12,26 +12,24 @@ const FULL_INTERVAL: u64 = 8;
 const MIN_BRANCHES: u64 = 128;
 
 #[derive(Default)]
-pub(super) struct LightRuns {
-    /// Whether the caller reads no operands itself.
-    pub(super) are_allowed: bool,
+pub(crate) struct LightRuns {
     /// For each function, the long runs since one had to be observed in full.
     streaks: HashMap<CallId, u64>,
 }
 
 impl LightRuns {
-    pub(super) fn is_next_light(&self, function: CallId) -> bool {
+    pub(crate) fn is_next_light(&self, function: CallId) -> bool {
         self.streaks.get(&function).is_some_and(|streak| *streak >= WARM_UP && !streak.is_multiple_of(FULL_INTERVAL))
     }
 
     /// Counts a run with this many branches that showed nothing new.
-    pub(super) fn count_usual(&mut self, function: CallId, branches: u64) {
+    pub(crate) fn count_usual(&mut self, function: CallId, branches: u64) {
         if branches >= MIN_BRANCHES {
             *self.streaks.entry(function).or_default() += 1;
         }
     }
 
-    pub(super) fn count_news(&mut self, function: CallId) {
+    pub(crate) fn count_news(&mut self, function: CallId) {
         self.streaks.remove(&function);
     }
 }

@@ -12,11 +12,11 @@ const MAX_WAITS: u32 = 16;
 
 /// The number of waits that each function has used.
 #[derive(Debug, Default)]
-pub(super) struct Patience(HashMap<CallId, u32>);
+pub(crate) struct Patience(HashMap<CallId, u32>);
 
 impl Patience {
     /// The policy for a function's next input.
-    pub(super) fn next(&mut self, call: CallId) -> OnMiss {
+    pub(crate) fn next(&mut self, call: CallId) -> OnMiss {
         match self.0.entry(call).or_default() {
             used if *used < FIRST_INPUTS => {
                 *used += 1;
@@ -27,7 +27,7 @@ impl Patience {
         }
     }
 
-    pub(super) fn count_wait(&mut self, call: CallId) {
+    pub(crate) fn count_wait(&mut self, call: CallId) {
         *self.0.entry(call).or_default() += 1;
     }
 }

@@ -2,7 +2,10 @@
 //! contract accepts the call with the expected return value, fails, or re-enters.
 
 use super::repay::repay;
-use crate::fuzzer::{budget::TransactionBudget, callback_candidate::CallbackCandidate, context::Context};
+use crate::fuzzer::{
+    budget::TransactionBudget, context::Context, effort::Effort, feedbacks::callback_candidate::CallbackCandidate,
+    properties,
+};
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Executor, Observation, Status};
 use bellwether_oracle::attack::callbacks::OpenCall;
@@ -53,7 +56,7 @@ pub(super) fn answer(
         accomplice: users().rfind(|user| *user != actor).unwrap_or(actor),
         paid_in: transaction.value,
         held: &[],
-        made: cx.oracles.made(),
+        made: cx.judge.oracles.made(),
     };
     let calls: Vec<Transaction> =
         open.paying_calls_back().into_iter().chain(open.calls_back()).take(MAX_CALLS).collect();
@@ -141,11 +144,18 @@ fn callback_call(
         return false;
     }
     budget.spend();
-    let outcome = cx.run_and_judge(executor, state, &transaction);
-    cx.record(executor, state, &transaction, &outcome);
+    let Some(outcome) = cx.run_and_judge(Effort::Usual, executor, state, &transaction) else { return false };
+    properties::record(cx, executor, state, &transaction, &outcome);
     // The re-entered function may owe more ether than the contract has.
     let calls = &cx.session.harness.calls;
-    cx.leads.record_unpaid(executor.observation().unpaid, state, &transaction, calls, cx.max_depth, false);
+    cx.feedbacks.leads.record_unpaid(
+        executor.observation().unpaid,
+        state,
+        &transaction,
+        calls,
+        cx.store.max_depth,
+        false,
+    );
     if cx.session.coverage.would_grow(executor.observation()) {
         search_call_back(cx, executor, state, transaction, budget);
     }
@@ -172,7 +182,7 @@ fn search_call_back(
     }
     if !budget.is_spent() {
         budget.spend();
-        cx.run_and_judge(executor, state, &transaction);
+        cx.run_and_judge(Effort::Usual, executor, state, &transaction);
         if cx.session.coverage.would_grow(executor.observation()) && !budget.is_spent() {
             cx.execute(executor, state, transaction, KeepState::IfNewPath, budget);
         }
@@ -197,7 +207,10 @@ fn accept(
         let callback = Some(Box::new(Callback { account: actor, action: CallbackAction::Answer, answer }));
         let accepted = Transaction { callback, ..transaction.clone() };
         budget.spend();
-        if cx.run_and_judge(executor, state, &accepted).status == Status::Success {
+        if cx
+            .run_and_judge(Effort::Usual, executor, state, &accepted)
+            .is_some_and(|outcome| outcome.status == Status::Success)
+        {
             // Keep the state even on a known path, since it now includes the attacker's contract. Failed attempts are
             // not worth mutating, so they skip `execute`.
             if !budget.is_spent() {
@@ -229,7 +242,7 @@ fn return_tuple(
         if budget.is_spent() {
             return None;
         }
-        cx.peek_in_detail(executor, &state.snapshot, &returning(count), budget)?;
+        cx.runner.peek_in_detail(&cx.session, executor, &state.snapshot, &returning(count), budget)?;
         Some(executor.observation().length)
     };
     let furthest = branches_with(MAX_RETURNED_WORDS)?;

@@ -1,10 +1,12 @@
 //! Looks for calls that leave a word in transient storage, and makes further calls in the same transaction.
 
 use super::{
-    shares::{self, Claim},
+    shares::{
+        Claim, {self},
+    },
     stage::Stage,
 };
-use crate::fuzzer::{budget::TransactionBudget, context::Context};
+use crate::fuzzer::{budget::TransactionBudget, context::Context, reuse::reuse_arguments};
 use bellwether_evm::evm::Executor;
 use bellwether_search::search::KeepState;
 use bellwether_world::input::{EnvStep, Transaction};
@@ -40,7 +42,7 @@ impl Batch {
         self.fruitless += 1;
         let calls = cx.generator.calls.clone();
         let function = *calls.state_changing().choose(&mut cx.rng)?;
-        let first = cx.successes.example_of(function, &mut cx.rng)?;
+        let first = cx.feedbacks.successes.example_of(function, &mut cx.rng)?;
         let state = cx.execute(executor, &first.state, first.transaction.clone(), KeepState::Yes, budget).next?;
         if !state.snapshot.has_transient_storage() {
             return None;
@@ -48,9 +50,9 @@ impl Batch {
         self.fruitless = 0;
         for _ in 0..FOLLOWERS {
             let mut next = cx.generator.any_transaction(&mut cx.rng).filter(|_| !budget.is_spent())?;
-            match cx.successes.example_of(next.call, &mut cx.rng) {
+            match cx.feedbacks.successes.example_of(next.call, &mut cx.rng) {
                 Some(example) if cx.rng.random() => next = example.transaction.clone(),
-                _ => cx.reuse_arguments(&state, &mut next),
+                _ => reuse_arguments(cx, &state, &mut next),
             }
             let env = EnvStep { is_batched: true, ..EnvStep::default() };
             let next = Transaction { sender: first.transaction.sender, env, gas_limit: None, callback: None, ..next };

@@ -1,6 +1,6 @@
 //! One call, from a kept state.
 
-use crate::fuzzer::{budget::TransactionBudget, context::Context};
+use crate::fuzzer::{budget::TransactionBudget, context::Context, reuse::reuse_arguments};
 use bellwether_evm::evm::Executor;
 use bellwether_search::search::KeepState;
 use bellwether_world::{
@@ -16,13 +16,13 @@ pub(super) fn call_from_state(
     function: Option<CallId>,
     budget: &mut TransactionBudget<'_>,
 ) {
-    let state = cx.pick_state();
+    let state = cx.store.pick_state(&mut cx.rng);
     let transaction = match function {
         Some(function) => Some(cx.generator.transaction(&mut cx.rng, function)),
         None => cx.generator.any_transaction(&mut cx.rng),
     };
     if let Some(mut transaction) = transaction {
-        cx.reuse_arguments(&state, &mut transaction);
+        reuse_arguments(cx, &state, &mut transaction);
         let harness = &cx.session.harness;
         harness.calls.draw_fixtures(&mut cx.rng, &mut transaction);
         if harness.reads_origin()

@@ -2,11 +2,13 @@
 //! depends on a code hash or on gas.
 
 use super::{
-    shares::{self, Claim},
+    shares::{
+        Claim, {self},
+    },
     stage::Stage,
 };
 use crate::{
-    fuzzer::{budget::TransactionBudget, context::Context},
+    fuzzer::{budget::TransactionBudget, context::Context, deployments},
     session::priority::Priority,
 };
 use bellwether_evm::evm::Executor;
@@ -56,7 +58,10 @@ impl Stage for ConfirmStates {
 }
 
 fn may_run(cx: &Context) -> bool {
-    cx.session.keeps_states && !cx.puts_check_first && !cx.roots.is_empty() && cx.session.has_unconfirmed_states()
+    cx.session.settings.keeps_states
+        && !cx.goals.puts_check_first
+        && !cx.store.roots.is_empty()
+        && cx.session.has_unconfirmed_states()
 }
 
 /// A contract's ✓ waits for all its worlds, also for those that get little of the search.
@@ -74,7 +79,7 @@ fn is_reached(cx: &mut Context, executor: &mut Executor, state: &State) -> bool 
             executor.set_light(false);
             Some(after)
         }
-        None => cx.set_up(executor, &state.setup).1,
+        None => deployments::set_up(cx, executor, &state.setup).1,
     };
     reached.is_some_and(|reached| reached.has_same_contents(&state.snapshot))
 }

@@ -1,6 +1,11 @@
 //! Solves for the arguments with which the main constructor takes its uncovered branches.
 
-use crate::fuzzer::{budget::TransactionBudget, context::Context};
+use crate::fuzzer::{
+    budget::TransactionBudget,
+    context::Context,
+    deployments::{keep_root, try_setup},
+    setup_variants::has_choice,
+};
 use bellwether_evm::evm::{Edge, Executor};
 use bellwether_search::corpus::{Objective, State};
 use bellwether_world::{
@@ -21,11 +26,14 @@ pub(super) fn solve_constructor(
     budget: &TransactionBudget<'_>,
 ) -> Option<()> {
     let session = cx.session.clone();
-    let (harness, first) = (&session.harness, cx.roots.first()?.setup.clone());
+    let (harness, first) = (&session.harness, cx.store.roots.first()?.setup.clone());
     let deploys_main =
         |step: &SetupStep| matches!(step, SetupStep::Deploy(deployment) if deployment.instance == InstanceId::MAIN);
-    let main =
-        first.steps().iter().position(deploys_main).filter(|_| cx.has_choice() && session.techniques.prediction)?;
+    let main = first
+        .steps()
+        .iter()
+        .position(deploys_main)
+        .filter(|_| has_choice(&cx.session.harness) && session.settings.techniques.prediction)?;
     let mut before = harness.world.genesis.clone();
     for step in &first.steps()[..main] {
         before = harness.world.act(executor, &harness.calls, Action::of(step), &before).1;
@@ -51,14 +59,14 @@ pub(super) fn solve_constructor(
             }
             left = left.checked_sub(1)?;
             let solved = setup.with_words_of(&solved);
-            match cx.try_setup(executor, &solved).1 {
+            match try_setup(cx, executor, &solved).1 {
                 Some(snapshot) if !is_open() => {
-                    cx.keep_root(Arc::new(State::root(snapshot, solved.clone(), &session.meter)));
+                    keep_root(cx, Arc::new(State::root(snapshot, solved.clone(), &session.meter)));
                     untraced.push(solved);
                 }
                 Some(_) => {}
                 // The oracles judge only the last step of a setup.
-                None => drop(cx.try_setup(executor, &Setup::new(solved.steps()[..=main].to_vec())?)),
+                None => drop(try_setup(cx, executor, &Setup::new(solved.steps()[..=main].to_vec())?)),
             }
         }
     }

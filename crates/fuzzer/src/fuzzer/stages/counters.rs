@@ -7,10 +7,12 @@ mod drive;
 mod limits;
 
 use super::{
-    shares::{self, Claim},
+    shares::{
+        Claim, {self},
+    },
     stage::Stage,
 };
-use crate::fuzzer::{budget::TransactionBudget, context::Context};
+use crate::fuzzer::{budget::TransactionBudget, context::Context, reuse::scale_amount};
 use alloy_primitives::map::HashMap;
 use bellwether_evm::evm::Executor;
 use bellwether_finding::Loop;
@@ -60,13 +62,14 @@ impl Counters {
         budget: &mut TransactionBudget<'_>,
     ) -> Option<Gathering> {
         // A harness names its senders.
-        let example = cx.successes.any_writer(&mut cx.rng).filter(|_| cx.generator.calls.test_rules().is_none())?;
+        let example =
+            cx.feedbacks.successes.any_writer(&mut cx.rng).filter(|_| cx.generator.calls.test_rules().is_none())?;
         let mut call = example.transaction.clone();
         if is_deployer(call.sender) {
             call.put_in_place(call.sender, users().next()?, &cx.generator.calls);
         }
         let gatherings = self.gatherings.entry(call.call).or_default();
-        if *gatherings >= MAX_DRIVES || !call.is_plain() || example.state.depth > cx.max_depth {
+        if *gatherings >= MAX_DRIVES || !call.is_plain() || example.state.depth > cx.store.max_depth {
             return None;
         }
         let probes = pick_probes(cx, &call);
@@ -95,10 +98,10 @@ impl Counters {
 
 impl Stage for Counters {
     fn claim(&mut self, cx: &mut Context) -> Claim {
-        if !self.is_on || cx.max_depth == 0 {
+        if !self.is_on || cx.store.max_depth == 0 {
             return Claim::None;
         }
-        match cx.clock {
+        match cx.progress.clock {
             ..START => Claim::Saving(START),
             EARLY.. => Claim::Share(shares::LATER_COUNTERS),
             _ if cx.session.harness.programs.annotations().all.is_empty() => Claim::Earned(shares::EARLY_COUNTERS),
@@ -125,7 +128,7 @@ impl Stage for Counters {
 
 /// A successful call, sometimes with the calls that led to it, and the state before them.
 fn pick_round(cx: &mut Context) -> Option<(Arc<State>, Vec<Transaction>)> {
-    let example = cx.successes.any_writer(&mut cx.rng).filter(|it| it.state.depth <= cx.max_depth)?;
+    let example = cx.feedbacks.successes.any_writer(&mut cx.rng).filter(|it| it.state.depth <= cx.store.max_depth)?;
     let earlier = if cx.rng.random() { 0 } else { cx.rng.random_range(1..Loop::MAX_PERIOD) };
     let earlier = example.state.last_calls(earlier);
     let start = example.state.ancestor(example.state.depth - earlier.len());
@@ -133,7 +136,7 @@ fn pick_round(cx: &mut Context) -> Option<(Arc<State>, Vec<Transaction>)> {
     let mut round = Vec::from_iter(calls.map(|call| Transaction { gas_limit: None, callback: None, ..call.clone() }));
     match cx.rng.random_range(0..4_u32) {
         0 => round[0].env = EnvStep::of_seconds(*PAUSES.choose(&mut cx.rng)?),
-        1 => cx.scale_amount(round.last_mut()?),
+        1 => scale_amount(&cx.generator, &mut cx.rng, round.last_mut()?),
         _ => {}
     }
     let harness = &cx.session.harness;
@@ -150,7 +153,8 @@ fn pick_probes(cx: &mut Context, writer: &Transaction) -> Vec<Transaction> {
     let is_stateful = |call| harness.calls.property(call).is_none_or(|kind| kind.holds_in_all_states());
     let functions = functions.into_iter().filter(|call| is_stateful(*call) && !harness.is_test_call(*call));
     let probes = functions.filter_map(|call| {
-        let example = cx.successes.example_of(call, &mut cx.rng).or_else(|| cx.successes.furthest(call))?;
+        let example =
+            cx.feedbacks.successes.example_of(call, &mut cx.rng).or_else(|| cx.feedbacks.successes.furthest(call))?;
         // The counter may be the sender's own.
         let sender = if cx.rng.random() { writer.sender } else { example.transaction.sender };
         let mut probe = Transaction { sender, gas_limit: None, callback: None, ..example.transaction.clone() };

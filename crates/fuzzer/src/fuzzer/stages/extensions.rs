@@ -2,10 +2,12 @@
 //! The sampled calls of the search cover each such function alone.
 
 use super::{
-    shares::{self, Claim},
+    shares::{
+        Claim, {self},
+    },
     stage::Stage,
 };
-use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context};
+use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context, effort::Effort, reuse::scale_amount};
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::Executor;
 use bellwether_oracle::oracle::is_named_by_standard;
@@ -40,7 +42,7 @@ pub(super) struct Extensions {
 impl Extensions {
     pub(super) fn of(cx: &Context) -> Self {
         let calls = &cx.session.harness.calls;
-        let applies = cx.session.harness.kind() == HarnessKind::Contract && cx.oracles.checks_conformance();
+        let applies = cx.session.harness.kind() == HarnessKind::Contract && cx.judge.oracles.checks_conformance();
         let functions = if applies { calls.of_main(calls.state_changing()) } else { &[] };
         let (standard, own) = functions.iter().partition(|call| is_named_by_standard(calls, **call));
         Self { standard, own, steps: 0 }
@@ -49,12 +51,13 @@ impl Extensions {
     /// Makes a known call of each of some own functions. Returns how many of them changed something.
     fn call_own_functions(&mut self, chain: &mut Chain<'_, '_>, holder: Address) -> usize {
         self.own.shuffle(&mut chain.cx.rng);
-        let examples = self.own.iter().filter_map(|function| chain.cx.examples.of(*function, &mut chain.cx.rng));
+        let examples =
+            self.own.iter().filter_map(|function| chain.cx.feedbacks.examples.of(*function, &mut chain.cx.rng));
         let mut changes = 0;
         for example in Vec::from_iter(examples.take(MAX_OWN_CALLS)) {
             let mut call = chain.call_of(&example.step);
             if chain.cx.rng.random() {
-                chain.cx.scale_amount(&mut call);
+                scale_amount(&chain.cx.generator, &mut chain.cx.rng, &mut call);
             }
             // The repair finds the sender of a function with a role.
             call.sender = holder;
@@ -69,14 +72,16 @@ impl Extensions {
 
 impl Stage for Extensions {
     fn claim(&mut self, cx: &mut Context) -> Claim {
-        let is_due = cx.clock >= START && !self.standard.is_empty() && self.own.len() > 1;
+        let is_due = cx.progress.clock >= START && !self.standard.is_empty() && self.own.len() > 1;
         Claim::Share(shares::EXTENSIONS * PATIENCE / (PATIENCE + self.steps))
-            .when(is_due && !cx.puts_check_first && !cx.session.is_support())
+            .when(is_due && !cx.goals.puts_check_first && !cx.session.role.is_support())
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         self.steps += 1;
-        let Some(example) = cx.examples.any(|function| self.standard.contains(&function), &mut cx.rng) else { return };
+        let Some(example) = cx.feedbacks.examples.any(|function| self.standard.contains(&function), &mut cx.rng) else {
+            return;
+        };
         let holder = example.step.call.sender;
         let mut chain = Chain::new(cx, executor, budget, example.before);
         let is_held = chain.call(for_holder(example.step.call.clone(), holder), &Path::default(), &[]).is_ok();
@@ -108,7 +113,7 @@ fn judge(
     (function, holder): (CallId, Address),
     budget: &mut TransactionBudget<'_>,
 ) {
-    let Some(example) = cx.examples.of(function, &mut cx.rng) else { return };
+    let Some(example) = cx.feedbacks.examples.of(function, &mut cx.rng) else { return };
     let known = for_holder(Transaction { callback: None, gas_limit: None, ..example.step.call.clone() }, holder);
     let smaller = [U256::ONE, U256::ZERO].map(|amount| {
         let mut call = known.clone();
@@ -119,11 +124,11 @@ fn judge(
         }
         call
     });
-    cx.sampling.takes_conformance = true;
     for call in std::iter::once(known).chain(smaller) {
-        if budget.is_spent() || cx.execute(executor, state, call, KeepState::IfNewPath, budget).succeeded {
+        if budget.is_spent()
+            || cx.execute_with(Effort::Conformance, executor, state, call, KeepState::IfNewPath, budget).succeeded
+        {
             break;
         }
     }
-    cx.sampling.takes_conformance = false;
 }

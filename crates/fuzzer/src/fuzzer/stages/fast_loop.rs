@@ -11,14 +11,13 @@ mod values;
 mod walk;
 
 use super::{
-    shares::{self, Claim},
+    shares::{
+        Claim, {self},
+    },
     stage::Stage,
 };
 use crate::{
-    fuzzer::{
-        budget::TransactionBudget,
-        context::{Context, InFlight},
-    },
+    fuzzer::{budget::TransactionBudget, context::Context, effort::Effort, runner::InFlight},
     work::SECOND,
 };
 use bellwether_evm::evm::{Executor, Features};
@@ -74,14 +73,15 @@ impl FastLoop {
             if budget.is_over() {
                 return None;
             }
-            state = cx.execute_cheaply(executor, &state, call, KeepState::Yes, budget).next.unwrap_or(state);
+            state =
+                cx.execute_with(Effort::Light, executor, &state, call, KeepState::Yes, budget).next.unwrap_or(state);
         }
         if budget.is_over() {
             return None;
         }
-        let discoveries = cx.discoveries;
+        let discoveries = cx.progress.discoveries;
         let next = cx.execute(executor, &state, last.clone(), KeepState::Yes, budget).next;
-        if cx.discoveries > discoveries {
+        if cx.progress.discoveries > discoveries {
             self.knowledge.checkpoints.add(cx, Start::at(state.clone()), last);
         }
         Some(next.unwrap_or(state))
@@ -90,18 +90,18 @@ impl FastLoop {
 
 impl Stage for FastLoop {
     fn claim(&mut self, cx: &mut Context) -> Claim {
-        self.knowledge.checkpoints.follow_evictions(cx.corpus.evictions);
-        let has_world = cx.roots.first().is_some_and(|root| !root.snapshot.has_forks());
-        let doublings = (cx.experiments.all_work() / DOUBLING_WORK).min(MAX_DOUBLINGS);
+        self.knowledge.checkpoints.follow_evictions(cx.store.corpus.evictions);
+        let has_world = cx.store.roots.first().is_some_and(|root| !root.snapshot.has_forks());
+        let doublings = (cx.judge.experiments.all_work() / DOUBLING_WORK).min(MAX_DOUBLINGS);
         Claim::Baseline(shares::FIRST_FAST_LOOP << doublings)
-            .when(cx.clock >= START && has_world && !self.knowledge.functions.is_empty())
+            .when(cx.progress.clock >= START && has_world && !self.knowledge.functions.is_empty())
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        self.knowledge.values.begin_walk(&cx.roots[0].snapshot);
+        self.knowledge.values.begin_walk(&cx.store.roots[0].snapshot);
         let (mut start, mut plan) = Plan::draw(cx, &mut self.knowledge);
         loop {
-            cx.in_flight = InFlight::Nothing;
+            cx.runner.in_flight = InFlight::Nothing;
             let Some(run) = executor.run_fast(&start.snapshot, &mut self.features) else { return };
             let Start { origin, calls, .. } = start;
             let unchecked = self.knowledge.invariants.all().collect();

@@ -2,11 +2,13 @@
 
 use super::{
     invert::invert,
-    shares::{self, Claim},
+    shares::{
+        Claim, {self},
+    },
     stage::Stage,
 };
 use crate::{
-    fuzzer::{budget::TransactionBudget, context::Context},
+    fuzzer::{budget::TransactionBudget, context::Context, effort::Effort},
     session::{fuzz_runs::MAX_REJECTS, priority::Priority},
 };
 use bellwether_evm::evm::Executor;
@@ -81,7 +83,7 @@ impl Stage for FirstRuns {
         match self.due.front() {
             None => Claim::None,
             Some(inputs) if inputs.count() == 0 => Claim::Next,
-            Some(_) if cx.stale >= PLATEAU && self.due.iter().any(Inputs::advances) => {
+            Some(_) if cx.progress.stale >= PLATEAU && self.due.iter().any(Inputs::advances) => {
                 Claim::Share(shares::FUZZ_RUNS_ON_PLATEAU)
             }
             Some(_) => Claim::Share(shares::FUZZ_RUNS),
@@ -89,7 +91,7 @@ impl Stage for FirstRuns {
     }
 
     fn priority(&self, cx: &Context) -> Priority {
-        if cx.has_untried_tests && self.due.iter().any(|inputs| inputs.is_urgent(cx)) {
+        if cx.runner.has_untried_tests && self.due.iter().any(|inputs| inputs.is_urgent(cx)) {
             Priority::FuzzTests
         } else if self.due.iter().chain(&self.later).any(Inputs::advances) {
             Priority::FuzzRuns
@@ -118,7 +120,7 @@ impl Stage for FirstRuns {
             } else if after.capped <= after.accepted && after.rejected < MAX_REJECTS {
                 self.later.push(after);
             }
-            cx.has_untried_tests = self.due.iter().any(|inputs| inputs.count() < FIRST_INPUTS);
+            cx.runner.has_untried_tests = self.due.iter().any(|inputs| inputs.count() < FIRST_INPUTS);
         }
     }
 }
@@ -130,7 +132,7 @@ fn run_next(
     mut inputs: Inputs,
     budget: &mut TransactionBudget<'_>,
 ) -> (Inputs, bool) {
-    let (root, calls, test) = (cx.roots[0].clone(), cx.session.harness.calls.clone(), inputs.test);
+    let (root, calls, test) = (cx.store.roots[0].clone(), cx.session.harness.calls.clone(), inputs.test);
     let mut transaction = cx.generator.transaction(&mut cx.rng, test);
     let (row, rows) = ((inputs.accepted + inputs.rejected) as usize, calls.fixture_rows(test));
     if row < rows {
@@ -138,13 +140,13 @@ fn run_next(
     } else {
         calls.draw_fixtures(&mut cx.rng, &mut transaction);
     }
-    let rejected = cx.records.rejected(test);
+    let rejected = cx.runner.records.rejected(test);
     // The test's author chose the fixture values, so they run without a gas cap.
-    cx.cost.is_uncapped = row < rows && !cx.has_untried_tests;
-    let executed = cx.execute_cheaply(executor, &root, transaction.clone(), KeepState::IfNewPath, budget);
-    cx.cost.is_uncapped = false;
+    cx.runner.cost.is_uncapped = row < rows && !cx.runner.has_untried_tests;
+    let executed = cx.execute_with(Effort::Light, executor, &root, transaction.clone(), KeepState::IfNewPath, budget);
+    cx.runner.cost.is_uncapped = false;
     let is_symbolic = calls.is_symbolic_test(test);
-    let is_rejected = if cx.records.rejected(test) > rejected {
+    let is_rejected = if cx.runner.records.rejected(test) > rejected {
         let is_stuck = inputs.rejected % INVERSION_INTERVAL == INVERSION_INTERVAL - 1;
         !(is_stuck && invert(cx, executor, (&root, &transaction), (None, 0), budget))
     } else {

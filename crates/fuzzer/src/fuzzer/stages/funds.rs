@@ -2,11 +2,14 @@
 //! transactions count as trial runs.
 
 use super::{
-    shares::{self, Claim},
+    shares::{
+        Claim, {self},
+    },
     stage::Stage,
 };
 use crate::{
     fuzzer::{budget::TransactionBudget, context::Context},
+    session::Triage,
     work::{Meter, SECOND, TRANSACTION},
 };
 use bellwether_evm::evm::Executor;
@@ -43,16 +46,16 @@ pub(super) struct Funds {
 
 impl Stage for Funds {
     fn claim(&mut self, cx: &mut Context) -> Claim {
-        let has_funds = !self.searches.is_empty() || !cx.leads.payments.is_empty();
+        let has_funds = !self.searches.is_empty() || !cx.feedbacks.leads.payments.is_empty();
         if !has_funds
-            || cx.puts_check_first
-            || cx.roots.is_empty()
-            || cx.session.is_support()
-            || !cx.oracles.follows_funds()
+            || cx.goals.puts_check_first
+            || cx.store.roots.is_empty()
+            || cx.session.role.is_support()
+            || !cx.judge.oracles.follows_funds()
         {
             return Claim::None;
         }
-        let first = if cx.experiments.is_during_edit() { shares::FUNDS_DURING_EDIT } else { shares::EARLY_FUNDS };
+        let first = if cx.judge.experiments.is_during_edit() { shares::FUNDS_DURING_EDIT } else { shares::EARLY_FUNDS };
         let (patience, least) = match self.searches.values().any(FundsSearch::has_exit) {
             true => (PATIENCE, shares::LATER_FUNDS),
             false => (PATIENCE_WITHOUT_EXIT, shares::FUNDS_WITHOUT_EXIT),
@@ -62,13 +65,14 @@ impl Stage for Funds {
 
     fn run(&mut self, cx: &mut Context, _: &mut Executor, _: &mut TransactionBudget<'_>) {
         let meter = Meter::start();
-        let root = cx.roots[0].clone();
-        let found = self.steps.is_multiple_of(ADOPTION_INTERVAL).then(|| cx.leads.payments.pop_front()).flatten();
+        let root = cx.store.roots[0].clone();
+        let found =
+            self.steps.is_multiple_of(ADOPTION_INTERVAL).then(|| cx.feedbacks.leads.payments.pop_front()).flatten();
         let instance = found.as_ref().map_or_else(|| self.next_instance(), |(_, call)| call.call.target);
         let found = found.map(|(state, call)| state.sequence_with(&call).transactions);
         self.steps += 1;
-        let (leads, runs) = cx.oracles.in_lab(&cx.session.harness, (&root.setup, instance), |lab| {
-            let rng = || search_rng(cx.session.seed ^ (cx.index as u64).rotate_right(8));
+        let (leads, runs) = cx.judge.oracles.in_lab(&cx.session.harness, (&root.setup, instance), |lab| {
+            let rng = || search_rng(cx.session.settings.seed ^ (cx.store.index as u64).rotate_right(8));
             let search =
                 self.searches.entry(instance).or_insert_with(|| FundsSearch::new(lab, root.snapshot.clone(), rng()));
             search.step(lab, found.as_deref())
@@ -83,7 +87,7 @@ impl Stage for Funds {
                 let reason = format!(
                     "the funds were not followed after `{function}`, since taking them out needs too many calls"
                 );
-                cx.records.record_unfinished(call, Skip::new(NOT_CHECKED, reason, REMEDY));
+                cx.runner.records.record_unfinished(call, Skip::new(NOT_CHECKED, reason, REMEDY));
             }
         }
         self.record_deposits(cx);
@@ -115,7 +119,10 @@ impl Funds {
             return;
         }
         let sequence = Sequence { setup: setup.clone(), transactions: lead.calls.clone() };
-        let is_new = cx.oracles.without_search(|oracles| session.confirm_unclaimed(oracles, &sequence, violation));
+        let is_new = cx
+            .judge
+            .oracles
+            .without_search(|oracles| Triage::of(&session).confirm_unclaimed(oracles, &sequence, violation));
         tracing::debug!(kind = ?lead.kind, is_new, calls = %sequence.to_json(&session.harness.calls), "a lead of the funds");
         if is_new {
             session.refresh();
@@ -126,13 +133,13 @@ impl Funds {
     fn record_deposits(&self, cx: &mut Context) {
         for (call, is_followed) in self.searches.values().flat_map(FundsSearch::deposits) {
             if is_followed {
-                cx.records.record_followed(call);
+                cx.runner.records.record_followed(call);
             } else if self.steps.is_multiple_of(STEPS_TO_FIND_EXIT) {
                 let function = &cx.session.harness.calls.function(call).name;
                 let reason = format!(
                     "the funds were not followed after `{function}`, since no call of the depositor paid them back, as with an exit through an operator or another chain"
                 );
-                cx.records.record_unfollowed(call, Skip::new(NOT_CHECKED, reason, REMEDY));
+                cx.runner.records.record_unfollowed(call, Skip::new(NOT_CHECKED, reason, REMEDY));
             }
         }
     }

@@ -1,6 +1,6 @@
 //! Solves the traced conditions of a missed branch: for the last call, with earlier calls, or with the constructor too.
 
-use crate::fuzzer::{budget::TransactionBudget, context::Context};
+use crate::fuzzer::{budget::TransactionBudget, context::Context, deployments::try_setup};
 use bellwether_evm::evm::{Edge, Executor};
 use bellwether_search::{corpus::State, search::KeepState};
 use bellwether_world::{
@@ -24,14 +24,14 @@ pub(super) fn invert(
     budget: &mut TransactionBudget<'_>,
 ) -> bool {
     let harness = cx.session.harness.clone();
-    let looks_back = cx.session.techniques.demand_driven;
+    let looks_back = cx.session.settings.techniques.demand_driven;
     let takes_numbers = looks_back && state.setup.main().is_some_and(|main| !main.arguments.is_empty());
     let redeploys = attempt == 3 && takes_numbers && !harness.has_fixed_setup() && state.depth <= EARLIER_CALLS;
     let earlier = if looks_back && attempt % 2 == 1 { state.depth.min(EARLIER_CALLS) } else { 0 };
     let setup = if redeploys { state.setup.steps() } else { &[] };
     let mut calls = if redeploys { state.setup.as_calls() } else { Vec::new() };
     calls.extend(state.last_calls(earlier).into_iter().chain([last]).cloned());
-    if !cx.session.techniques.prediction || !cx.uses("inversion") || budget.left() < 2 * calls.len() as u64 {
+    if !cx.session.settings.techniques.prediction || !cx.uses("inversion") || budget.left() < 2 * calls.len() as u64 {
         return false;
     }
 
@@ -58,7 +58,7 @@ pub(super) fn invert(
     let transactions = calls.split_off(setup.len());
     if redeploys {
         let solved = state.setup.with_words_of(&calls);
-        let Some(snapshot) = cx.try_setup(executor, &solved).1 else { return false };
+        let Some(snapshot) = try_setup(cx, executor, &solved).1 else { return false };
         start = Arc::new(State::root(snapshot, solved, &cx.session.meter));
     }
     transactions.into_iter().all(|transaction| {

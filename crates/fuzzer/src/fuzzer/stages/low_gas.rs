@@ -24,7 +24,11 @@ pub(super) fn limit_gas(
     budget: &mut TransactionBudget<'_>,
 ) -> Option<()> {
     let mut run = |cx: &mut Context, executor: &mut Executor, call: &Transaction| {
-        if budget.left() < 2 { None } else { cx.peek_in_detail(executor, &state.snapshot, call, budget) }
+        if budget.left() < 2 {
+            None
+        } else {
+            cx.runner.peek_in_detail(&cx.session, executor, &state.snapshot, call, budget)
+        }
     };
     let used = run(cx, executor, call)?.gas;
     let full = executor.observation();

@@ -2,13 +2,19 @@
 //! edited code run again, each from its state.
 
 use super::{
-    shares::{self, Claim},
+    shares::{
+        Claim, {self},
+    },
     stage::Stage,
 };
 use crate::{
     fuzzer::{
         budget::TransactionBudget,
         context::Context,
+        created::know_created,
+        deployments,
+        deployments::keep_root,
+        experience::{know_accounts_of, record_experience},
         migration::{Migration, OutOfBudget},
     },
     session::priority::Priority,
@@ -47,7 +53,7 @@ impl Stage for Migrate {
         if self.is_urgent(cx) {
             return Claim::First;
         }
-        let share = if cx.puts_check_first { shares::REPLAY_FOR_NEW_CHECK } else { shares::REPLAY };
+        let share = if cx.goals.puts_check_first { shares::REPLAY_FOR_NEW_CHECK } else { shares::REPLAY };
         Claim::Share(share).when(self.migration.is_some())
     }
 
@@ -77,7 +83,7 @@ impl Migrate {
     fn is_urgent(&self, cx: &Context) -> bool {
         match self.migration {
             Some(_) => self.work < URGENT_WORK,
-            None => cx.session.keeps_states && cx.session.shared.kept_states().change.is_some(),
+            None => cx.session.settings.keeps_states && cx.session.shared.kept_states().change.is_some(),
         }
     }
 
@@ -85,16 +91,16 @@ impl Migrate {
         let session = cx.session.clone();
         let Some(handover) = session.shared.kept_states().handover.clone() else { return };
         let old_setup = handover.setup_of(&handover.experience.root, &session.harness);
-        if cx.roots.is_empty()
-            && let (_, Some(snapshot)) = cx.set_up(executor, &old_setup)
+        if cx.store.roots.is_empty()
+            && let (_, Some(snapshot)) = deployments::set_up(cx, executor, &old_setup)
         {
-            cx.keep_root(Arc::new(State::root(snapshot, old_setup, &session.meter)));
+            keep_root(cx, Arc::new(State::root(snapshot, old_setup, &session.meter)));
         }
         let Some(change) = session.shared.kept_states().change.take() else { return };
-        let Some(root) = cx.roots.first() else { return self.finish(cx) };
+        let Some(root) = cx.store.roots.first() else { return self.finish(cx) };
         let mut migration = Migration::new(handover, &change, &session, root);
         if migration.has_same_root() && migration.handover.harness.calls.rules() == session.harness.calls.rules() {
-            cx.know_accounts_of(&migration.handover.experience);
+            know_accounts_of(&mut cx.generator, &migration.handover.experience);
         }
 
         let mut no_calls = TransactionBudget::new(0, &|| false);
@@ -113,7 +119,7 @@ impl Migrate {
 
     fn finish(&mut self, cx: &Context) {
         self.migration = None;
-        cx.record_experience();
+        record_experience(cx);
         cx.session.shared.kept_states().handover = None;
     }
 }
@@ -173,12 +179,12 @@ impl Item {
             return Ok(());
         }
         if matches!(self, Self::Example(_)) {
-            for variable in cx.examples.add(&state, &cx.generator.calls, &mut cx.rng) {
-                cx.frontier.wake(variable);
+            for variable in cx.feedbacks.examples.add(&state, &cx.generator.calls, &mut cx.rng) {
+                cx.goals.frontier.wake(variable);
             }
         }
-        cx.know_created(&state.snapshot);
-        cx.keep_state(&state);
+        know_created(cx, &state.snapshot);
+        cx.store.keep_state(&cx.session, &state, &mut cx.rng);
         Ok(())
     }
 }

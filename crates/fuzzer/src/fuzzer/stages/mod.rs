@@ -83,7 +83,7 @@ impl Stages {
             ("unusual-tokens", Box::new(unusual_tokens::UnusualTokens::of(cx))),
             ("extensions", Box::new(extensions::Extensions::of(cx))),
             ("unblock", Box::new(unblock::Unblock::of(cx))),
-            ("search", Box::new(search::JustMissed::new(&cx.session.tuning))),
+            ("search", Box::new(search::JustMissed::new(&cx.session.settings.tuning))),
             ("reach", Box::new(reach::Reach::default())),
             ("fast-loop", Box::new(fast_loop::FastLoop::of(cx))),
             ("splice", Box::new(splice::Splice)),
@@ -111,8 +111,8 @@ impl Stages {
         let turn = self.next_turn(cx);
         let meter = Meter::start();
         let left = budget.left();
-        let experiments = cx.experiments.spent();
-        let discoveries = cx.discoveries;
+        let experiments = cx.judge.experiments.spent();
+        let discoveries = cx.progress.discoveries;
         match turn.stage.or_else(|| self.draw(cx)) {
             Some(at) => {
                 let (name, stage) = &mut self.table[at];
@@ -124,28 +124,31 @@ impl Stages {
         }
 
         // The experiments have a share of their own.
-        let work = meter.read(left - budget.left()).saturating_sub(cx.experiments.spent() - experiments);
-        self.scheduler.charge(turn, work, cx.discoveries - discoveries);
+        let work = meter.read(left - budget.left()).saturating_sub(cx.judge.experiments.spent() - experiments);
+        self.scheduler.charge(turn, work, cx.progress.discoveries - discoveries);
     }
 
     fn next_turn(&mut self, cx: &mut Context) -> Turn {
         if let Some(stage) = self.for_tests(cx) {
             return Turn::outside_shares(stage);
         }
-        let puts_check_first = cx.puts_check_first;
+        let puts_check_first = cx.goals.puts_check_first;
         self.scheduler.next(self.table.iter_mut().map(|(_, stage)| stage.claim(cx)), puts_check_first)
     }
 
     /// The priority of the most urgent stage. Code of an earlier build has none.
     pub(super) fn priority(&self, cx: &Context) -> Priority {
         let priorities = self.table.iter().map(|(_, stage)| stage.priority(cx));
-        priorities.min().filter(|_| !cx.session.is_outdated && !cx.session.replays_only).unwrap_or(Priority::Search)
+        priorities
+            .min()
+            .filter(|_| !cx.session.is_outdated && !cx.session.settings.replays_only)
+            .unwrap_or(Priority::Search)
     }
 
     /// The index of the stage with the most urgent of the tests that have not run, or of the deployment that they need.
     fn for_tests(&mut self, cx: &mut Context) -> Option<usize> {
-        let has_tests =
-            cx.session.harness.kind() == HarnessKind::Test && (cx.has_untried_tests || self.has_unrun(UNIT_TESTS));
+        let has_tests = cx.session.harness.kind() == HarnessKind::Test
+            && (cx.runner.has_untried_tests || self.has_unrun(UNIT_TESTS));
         let priority = has_tests.then(|| self.priority(cx)).filter(|priority| *priority <= Priority::OtherTests)?;
         self.table.iter_mut().position(|(name, stage)| {
             *name == DEPLOY && stage.claim(cx) != Claim::None || stage.priority(cx) == priority

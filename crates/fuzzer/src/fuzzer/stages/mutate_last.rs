@@ -1,7 +1,7 @@
 //! Mutates the last transaction of an entry, from the state before it.
 
 use super::stage::Stage;
-use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context};
+use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context, effort::Effort, pick};
 use bellwether_evm::evm::Executor;
 use bellwether_search::search::KeepState;
 use bellwether_world::harness::HarnessKind;
@@ -11,11 +11,11 @@ pub(super) struct MutateLast;
 
 impl Stage for MutateLast {
     fn weight(&self, cx: &Context) -> u32 {
-        if cx.corpus.entries.is_empty() { 0 } else { cx.tuning.mutate_last_weight }
+        if cx.store.corpus.entries.is_empty() { 0 } else { cx.tuning.mutate_last_weight }
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let entry = cx.pick_entry();
+        let entry = cx.store.pick_entry(&cx.feedbacks.successes, &mut cx.rng);
         for _ in 0..cx.tuning.mutations_per_entry {
             if budget.is_spent() {
                 return;
@@ -27,21 +27,22 @@ impl Stage for MutateLast {
                 chain.end_with(&entry.transaction);
                 continue;
             }
-            let mut transaction = cx.again(entry.transaction.clone());
+            let mut transaction = pick::again(entry.transaction.clone(), &mut cx.rng);
             // In a test, a revert is the goal, so mutations are not biased towards success.
             let is_plain = cx.session.harness.kind() == HarnessKind::Contract;
-            if is_plain && cx.successes.includes(&entry) && cx.rng.random_ratio(3, 4) {
-                let field = cx.successes.mutations.mutate(&cx.generator, &mut cx.rng, &mut transaction);
-                let executed = cx.execute_cheaply(executor, &entry.state, transaction, KeepState::IfNewPath, budget);
-                field
-                    .into_iter()
-                    .for_each(|field| cx.successes.mutations.count(entry.transaction.call, field, executed.succeeded));
+            if is_plain && cx.feedbacks.successes.includes(&entry) && cx.rng.random_ratio(3, 4) {
+                let field = cx.feedbacks.successes.mutations.mutate(&cx.generator, &mut cx.rng, &mut transaction);
+                let executed =
+                    cx.execute_with(Effort::Light, executor, &entry.state, transaction, KeepState::IfNewPath, budget);
+                field.into_iter().for_each(|field| {
+                    cx.feedbacks.successes.mutations.count(entry.transaction.call, field, executed.succeeded)
+                });
                 continue;
             }
             for _ in 0..=cx.rng.random_range(0..4_u32) / 3 {
                 cx.generator.mutate_transaction(&mut cx.rng, &mut transaction);
             }
-            cx.execute_cheaply(executor, &entry.state, transaction, KeepState::IfNewPath, budget);
+            cx.execute_with(Effort::Light, executor, &entry.state, transaction, KeepState::IfNewPath, budget);
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Reruns a call in which a contract lacked ether, after a deposit by another account. An insolvent contract then pays
 //! one user with the ether of another.
 
-use crate::fuzzer::{budget::TransactionBudget, context::Context, unpaid::UnpaidCall};
+use crate::fuzzer::{budget::TransactionBudget, context::Context, feedbacks::unpaid::UnpaidCall};
 use alloy_primitives::U256;
 use bellwether_evm::evm::{Executor, Unpaid};
 use bellwether_search::{corpus::State, search::KeepState};
@@ -63,7 +63,7 @@ fn payments(cx: &mut Context, state: &State, transaction: &Transaction, unpaid: 
         payment.value = payment.value.max(unpaid.missing);
     }
     // These keep their `msg.value`, which may have to match an argument.
-    let known = cx.leads.payments.iter().map(|(_, made)| made);
+    let known = cx.feedbacks.leads.payments.iter().map(|(_, made)| made);
     let elsewhere = known.filter(|made| is_payable(made.call) && !made.value.is_zero()).take(MAX_ELSEWHERE).cloned();
     let mut payments: Vec<Transaction> = raised.into_iter().chain(elsewhere).collect();
     for (index, payment) in payments.iter_mut().enumerate() {

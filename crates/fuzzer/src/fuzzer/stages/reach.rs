@@ -2,7 +2,9 @@
 //! takes such a state from the frontier, changes what the condition reads, and measures again.
 
 use super::{
-    shares::{self, Claim},
+    shares::{
+        Claim, {self},
+    },
     slice::explore,
     stage::Stage,
 };
@@ -10,8 +12,8 @@ use crate::fuzzer::{
     budget::TransactionBudget,
     chain::{Chain, Demand, MAX_SOLVED},
     context::Context,
-    cost::USUAL_GAS,
-    frontier::{Aim, Miss},
+    goals::frontier::{Aim, Miss},
+    runner::cost::USUAL_GAS,
 };
 use bellwether_evm::evm::{Edge, Executor};
 use bellwether_search::corpus::State;
@@ -39,41 +41,44 @@ pub(super) struct Reach {
 
 impl Stage for Reach {
     fn claim(&mut self, cx: &mut Context) -> Claim {
-        let techniques = cx.session.techniques;
+        let techniques = cx.session.settings.techniques;
         if !techniques.just_missed || !techniques.demand_driven {
             return Claim::None;
         }
         if aims_at_new_check(cx) {
             return Claim::Share(shares::NEW_CHECK);
         }
-        let has_calls = !cx.examples.is_empty() || cx.session.harness.calls.state_changing().is_empty();
+        let has_calls = !cx.feedbacks.examples.is_empty() || cx.session.harness.calls.state_changing().is_empty();
         let share = if self.has_urgent_aim { shares::REACH_CHECK } else { shares::REACH_BRANCH };
-        Claim::Earned(share).when(cx.clock >= START && has_calls)
+        Claim::Earned(share).when(cx.progress.clock >= START && has_calls)
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         if is_turn_of_slice(cx)
-            && let Some(evaluation) = cx.evaluations.pick(&mut cx.rng)
+            && let Some(evaluation) = cx.goals.evaluations.pick(&mut cx.rng)
         {
             explore(&mut Chain::new(cx, executor, budget, evaluation.state.clone()), &evaluation);
         } else {
             approach_next_aim(cx, executor, budget);
         }
-        self.has_urgent_aim = cx.frontier.has_urgent_aim() || !cx.evaluations.is_empty();
+        self.has_urgent_aim = cx.goals.frontier.has_urgent_aim() || !cx.goals.evaluations.is_empty();
     }
 }
 
 fn aims_at_new_check(cx: &Context) -> bool {
-    cx.puts_check_first && !cx.examples.is_empty() && cx.frontier.has_way_to_new_check()
+    cx.goals.puts_check_first && !cx.feedbacks.examples.is_empty() && cx.goals.frontier.has_way_to_new_check()
 }
 
 /// Makes one attempt at an aim, which is charged if it comes no nearer.
 fn approach_next_aim(cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
     // Other branches may lead to writers that the check needs.
     let only_new_check = aims_at_new_check(cx) && cx.rng.random_ratio(15, 16);
-    let Some((aim, miss)) = cx.frontier.pick(&cx.session, &cx.examples, only_new_check, &mut cx.rng) else { return };
+    let Some((aim, miss)) = cx.goals.frontier.pick(&cx.session, &cx.feedbacks.examples, only_new_check, &mut cx.rng)
+    else {
+        return;
+    };
     let left = budget.left();
-    let gas_before = cx.cost.total;
+    let gas_before = cx.runner.cost.total;
     let gains_before = gains(cx, aim);
     let part = miss.part;
 
@@ -82,22 +87,22 @@ fn approach_next_aim(cx: &mut Context, executor: &mut Executor, budget: &mut Tra
     let has_tried = approach.run().is_some();
     let penalty = approach.penalty;
     if gains(cx, aim) == gains_before && (has_tried || !budget.is_spent()) {
-        let work = (left - budget.left()).max((cx.cost.total - gas_before) / USUAL_GAS).max(1);
-        cx.frontier.charge(&cx.session, aim, part, if has_tried { penalty * work } else { FUTILE });
+        let work = (left - budget.left()).max((cx.runner.cost.total - gas_before) / USUAL_GAS).max(1);
+        cx.goals.frontier.charge(&cx.session, aim, part, if has_tried { penalty * work } else { FUTILE });
     }
 }
 
 /// A distance that keeps falling is the better guide.
 fn is_turn_of_slice(cx: &mut Context) -> bool {
-    if cx.evaluations.is_empty() || !cx.uses("slice") {
+    if cx.goals.evaluations.is_empty() || !cx.uses("slice") {
         return false;
     }
-    let stall = cx.frontier.longest_stall().unwrap_or(STALLED).clamp(STALLED / 16, STALLED);
+    let stall = cx.goals.frontier.longest_stall().unwrap_or(STALLED).clamp(STALLED / 16, STALLED);
     cx.rng.random_range(0..2 * STALLED) < stall
 }
 
 fn gains(cx: &mut Context, aim: Aim) -> u64 {
-    cx.frontier.front(aim).map_or(0, |front| front.gains)
+    cx.goals.frontier.front(aim).map_or(0, |front| front.gains)
 }
 
 /// One attempt to come nearer to an aim than a miss did.
@@ -134,7 +139,7 @@ impl Approach<'_, '_> {
         if self.chain.cx.rng.random_ratio(1, 12) && self.change_setup(&places).is_some() {
             return Some(());
         }
-        if self.chain.cx.setups.repaired.is_some() && self.chain.cx.rng.random() {
+        if self.chain.cx.store.setups.repaired.is_some() && self.chain.cx.rng.random() {
             self.chain.move_to_repaired_setup();
         }
         if self.chain.state.oddities > 0 && self.chain.cx.rng.random() {
@@ -180,12 +185,12 @@ impl Approach<'_, '_> {
     }
 
     fn is_open(&self) -> bool {
-        self.chain.cx.frontier.is_open(self.aim, &self.chain.cx.session, &self.chain.cx.examples)
+        self.chain.cx.goals.frontier.is_open(self.aim, &self.chain.cx.session, &self.chain.cx.feedbacks.examples)
     }
 
     /// If calls write a place and never change it, they may store a comparison, which then becomes an aim of its own.
     fn aim_at_flag(&mut self, place: &Place) {
-        if !self.chain.cx.examples.has_changed(place.variable)
+        if !self.chain.cx.feedbacks.examples.has_changed(place.variable)
             && let Some(writer) = self.chain.writer_of(place)
         {
             self.penalty *= 16;
@@ -201,9 +206,14 @@ impl Approach<'_, '_> {
             .trace(&before, &step.call)?
             .comparison(Goal::Flag(variable), self.chain.executor.observation())?;
         let (cx, part) = (&mut *self.chain.cx, self.chain.executor.observation().edges);
-        cx.frontier.add(&cx.session, Aim::Flag(variable), part, comparison.distance, (&before, &step.call), || {
-            step.path.clone()
-        });
+        cx.goals.frontier.add(
+            &cx.session,
+            Aim::Flag(variable),
+            part,
+            comparison.distance,
+            (&before, &step.call),
+            || step.path.clone(),
+        );
         Some(())
     }
 
@@ -231,8 +241,8 @@ impl Approach<'_, '_> {
             Some(comparison) => {
                 // Another miss has got past this part of the condition.
                 let is_passed = |taken: Edge| {
-                    !cx.frontier.is_open(Aim::Edge(taken.other()), &cx.session, &cx.examples)
-                        && !cx.frontier.open_checks.would_fail_at(self.miss.call.call, taken.other())
+                    !cx.goals.frontier.is_open(Aim::Edge(taken.other()), &cx.session, &cx.feedbacks.examples)
+                        && !cx.goals.frontier.open_checks.would_fail_at(self.miss.call.call, taken.other())
                 };
                 if comparison.taken.is_some_and(is_passed) {
                     self.penalty = 16;
@@ -251,7 +261,7 @@ impl Approach<'_, '_> {
                 last_reads()
             }
         };
-        let front = cx.frontier.front(self.aim)?;
+        let front = cx.goals.frontier.front(self.aim)?;
         front.watch(&places);
         Some(if cx.rng.random_ratio(1, 6) { front.places.clone() } else { places })
     }
@@ -279,7 +289,7 @@ impl Approach<'_, '_> {
     /// Calls a writer of the place or of one of its sources earlier in the sequence, where it may still be allowed.
     fn insert_writer(&mut self, place: &Place) {
         let sources = self.chain.writer_of(place).map(|writer| self.chain.sources(&writer, place)).unwrap_or_default();
-        if let Some(front) = self.chain.cx.frontier.front(self.aim) {
+        if let Some(front) = self.chain.cx.goals.frontier.front(self.aim) {
             front.watch(&sources);
         }
         let place = self.chain.writable(&sources).filter(|_| self.chain.cx.rng.random_ratio(3, 4)).unwrap_or(place);
@@ -354,7 +364,7 @@ impl Approach<'_, '_> {
     /// Tests the condition in the chain's state. Returns whether it came nearer, and is still open.
     fn probe(&mut self) -> bool {
         let cx = &mut *self.chain.cx;
-        let mut call = self.chain.renaming.apply(&self.miss.call, &cx.generator, &cx.guards);
+        let mut call = self.chain.renaming.apply(&self.miss.call, &cx.generator, &cx.feedbacks.guards);
         if !self.chain.keeps_delays {
             call.env = Default::default();
         }
@@ -372,7 +382,7 @@ impl Approach<'_, '_> {
 
     fn measure(&mut self, call: Transaction) {
         let state = self.chain.state.clone();
-        if let Some(front) = self.chain.cx.frontier.front(self.aim) {
+        if let Some(front) = self.chain.cx.goals.frontier.front(self.aim) {
             front.latest = None;
         }
         match self.aim {
@@ -387,7 +397,7 @@ impl Approach<'_, '_> {
             }
         }
         self.chain.state = state.clone();
-        if let Some(front) = self.chain.cx.frontier.front(self.aim)
+        if let Some(front) = self.chain.cx.goals.frontier.front(self.aim)
             && let Some(distance) = front.latest
         {
             self.miss.distance = distance;
@@ -403,7 +413,7 @@ impl Approach<'_, '_> {
         let (cx, observation) = (&mut *self.chain.cx, self.chain.executor.observation());
         for index in 0..trace.verdicts().min(MAX_VERDICTS) {
             let distance = trace.comparison(Goal::Verdict(index), observation).unwrap_or_default().distance;
-            cx.frontier.add(
+            cx.goals.frontier.add(
                 &cx.session,
                 Aim::Verdict(property.call, index),
                 observation.edges,

@@ -1,7 +1,14 @@
 //! Repeats the tests of a recording, each from its own fixture, and fuzzes onward from the states along them.
 
 use super::{shares::Claim, stage::Stage};
-use crate::fuzzer::{budget::TransactionBudget, context::Context, repetition::Repetition};
+use crate::fuzzer::{
+    budget::TransactionBudget,
+    context::Context,
+    created::know_created,
+    deployments,
+    effort::Effort,
+    repetition::{Repetition, call_beyond},
+};
 use bellwether_evm::evm::Executor;
 use bellwether_search::corpus::State;
 use bellwether_world::{
@@ -24,12 +31,13 @@ impl Stage for FromRecording {
     fn claim(&mut self, cx: &mut Context) -> Claim {
         let session = &cx.session;
         let Some(recorded) = session.harness.recorded() else { return Claim::None };
-        self.has_unrun_tests = !session.replays_only && self.done < session.harness.recorded_seeds().len();
+        self.has_unrun_tests = !session.settings.replays_only && self.done < session.harness.recorded_seeds().len();
         if recorded.is_broken {
             return Claim::First;
         }
         let replays = &session.shared.replays;
-        Claim::Next.when(self.has_unrun_tests && !cx.roots.is_empty() && (replays.is_empty() || replays.may_wait()))
+        Claim::Next
+            .when(self.has_unrun_tests && !cx.store.roots.is_empty() && (replays.is_empty() || replays.may_wait()))
     }
 
     fn has_unrun_tests(&self) -> bool {
@@ -41,9 +49,9 @@ impl Stage for FromRecording {
         let seeds = harness.recorded_seeds();
         // No fixture runs to its end, so there is no world to fuzz.
         let Some(seed) = seeds.get(self.done) else { return cx.session.finish() };
-        cx.cost.is_uncapped = true;
+        cx.runner.cost.is_uncapped = true;
         let flow = self.repeat(cx, executor, seed, budget);
-        cx.cost.is_uncapped = false;
+        cx.runner.cost.is_uncapped = false;
         if flow.is_continue() {
             self.done += 1;
             let next = seeds.get(self.done).filter(|next| next.setup == seed.setup);
@@ -64,7 +72,7 @@ impl FromRecording {
         budget: &mut TransactionBudget<'_>,
     ) -> ControlFlow<()> {
         if self.states.is_empty() {
-            self.states.extend(set_up(cx, executor, seed, budget));
+            self.states.extend(set_up_fixture(cx, executor, seed, budget));
         }
         let Some(mut repetition) = self.states.last().cloned().map(Repetition::new) else {
             return ControlFlow::Continue(());
@@ -74,7 +82,7 @@ impl FromRecording {
                 _ if budget.is_spent() => return ControlFlow::Break(()),
                 // The state inside a fixture is no starting point.
                 SeedStep::Call(call) if seed.is_broken => {
-                    cx.run_and_judge(executor, &repetition.state, call);
+                    cx.run_and_judge(Effort::Usual, executor, &repetition.state, call);
                     break;
                 }
                 SeedStep::Fixed(_) if seed.is_broken => break,
@@ -93,15 +101,15 @@ impl FromRecording {
             self.states.push(repetition.state.clone());
         }
         if !seed.is_broken {
-            cx.keep_state(&repetition.state);
-            cx.call_beyond(executor, &repetition.state, budget);
+            cx.store.keep_state(&cx.session, &repetition.state, &mut cx.rng);
+            call_beyond(cx, executor, &repetition.state, budget);
         }
         ControlFlow::Continue(())
     }
 }
 
 /// The state after a seed's fixture. The fixture's calls of the contract are tried again there, as examples of valid arguments.
-fn set_up(
+fn set_up_fixture(
     cx: &mut Context,
     executor: &mut Executor,
     seed: &RecordedSeed,
@@ -109,15 +117,16 @@ fn set_up(
 ) -> Option<Arc<State>> {
     budget.spend();
     cx.session.count();
-    let (snapshot, setup) = (cx.set_up(executor, &seed.setup).1?, seed.setup.clone());
-    cx.know_created(&snapshot);
-    let root = Arc::new(match cx.roots.first() {
+    let (snapshot, setup) = (deployments::set_up(cx, executor, &seed.setup).1?, seed.setup.clone());
+    know_created(cx, &snapshot);
+    let root = Arc::new(match cx.store.roots.first() {
         Some(base) => State::root_beside(base, snapshot, setup, &cx.session.meter),
         None => State::root(snapshot, setup, &cx.session.meter),
     });
     let mut seen = BTreeSet::new();
     for call in (0..seed.setup.steps().len()).filter_map(|at| seed.setup.call(at)) {
-        let is_wanted = call.call.target == InstanceId::MAIN && !cx.successes.has(call.call) && seen.insert(call.call);
+        let is_wanted =
+            call.call.target == InstanceId::MAIN && !cx.feedbacks.successes.has(call.call) && seen.insert(call.call);
         if is_wanted && !seed.is_broken && !budget.is_spent() && cx.generator.senders.contains(&call.sender) {
             Repetition::new(root.clone()).call(
                 cx,

@@ -27,11 +27,11 @@ impl Rehearsed {
         if *harness.calls.rules() != CallRules::default() {
             return;
         }
-        if *cx.roots[0].setup != harness.setup {
+        if *cx.store.roots[0].setup != harness.setup {
             return;
         }
         // Seeds often share a prefix, so resume from the previous seed's states.
-        let last = self.last.take().unwrap_or_else(|| cx.roots[0].clone());
+        let last = self.last.take().unwrap_or_else(|| cx.store.roots[0].clone());
         let common = last.last_calls(last.depth).into_iter().zip(seed).take_while(|(ran, next)| ran == next).count();
         let mut state = last.ancestor(common);
         for transaction in &seed[common..] {

@@ -22,7 +22,7 @@ pub(super) fn repay(
     budget: &mut TransactionBudget<'_>,
 ) -> Option<Transaction> {
     let payer = unpaid.callback.as_ref().filter(|_| !budget.is_spent() && cx.uses("repayment"))?.account;
-    let outcome = cx.peek_in_detail(executor, &state.snapshot, unpaid, budget);
+    let outcome = cx.runner.peek_in_detail(&cx.session, executor, &state.snapshot, unpaid, budget);
     let (table, nodes) = (cx.generator.calls.clone(), outcome.map(|_| executor.observation().calls.nodes())?);
     let callback = nodes.iter().find(|node| node.depth > 0 && node.target == payer)?;
     let creditor = callback.caller;

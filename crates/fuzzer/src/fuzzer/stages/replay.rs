@@ -1,11 +1,21 @@
 //! Replays the corpus of an earlier build or process on this build.
 
 use super::{
-    shares::{self, Claim},
+    shares::{
+        Claim, {self},
+    },
     stage::Stage,
 };
 use crate::{
-    fuzzer::{budget::TransactionBudget, chain::Chain, context::Context},
+    fuzzer::{
+        budget::TransactionBudget,
+        chain::Chain,
+        context::Context,
+        created::know_created,
+        deployments,
+        deployments::{first_deployments, know_instances},
+        effort::Effort,
+    },
     session::priority::Priority,
 };
 use bellwether_evm::evm::Executor;
@@ -28,15 +38,15 @@ impl Stage for Replay {
     /// The first sequences are those that reached the lines around an edit. They go before the other stages.
     fn claim(&mut self, cx: &mut Context) -> Claim {
         let replays = &cx.session.shared.replays;
-        if cx.session.replays_only {
+        if cx.session.settings.replays_only {
             Claim::First
-        } else if replays.is_empty() && !cx.session.has_unloaded_entries() {
+        } else if replays.is_empty() && !cx.session.archive.has_unloaded_entries() {
             Claim::None
-        } else if cx.roots.is_empty() {
+        } else if cx.store.roots.is_empty() {
             Claim::First
-        } else if cx.puts_check_first && replays.is_before_inherited() {
+        } else if cx.goals.puts_check_first && replays.is_before_inherited() {
             Claim::Share(shares::REPLAY_FOR_NEW_CHECK)
-        } else if replays.may_wait() && !cx.puts_check_first {
+        } else if replays.may_wait() && !cx.goals.puts_check_first {
             Claim::Share(shares::REPLAY)
         } else {
             Claim::Next
@@ -47,34 +57,34 @@ impl Stage for Replay {
     fn priority(&self, cx: &Context) -> Priority {
         let (session, replays) = (&cx.session, &cx.session.shared.replays);
         let is_minor = session.relevance.is_corpus_unaffected
-            || cx.puts_check_first && !replays.is_before_inherited()
-            || session.is_support()
+            || cx.goals.puts_check_first && !replays.is_before_inherited()
+            || session.role.is_support()
             || session.harness.kind() == HarnessKind::Test;
-        let is_done = replays.is_empty() && !session.has_unloaded_entries();
+        let is_done = replays.is_empty() && !session.archive.has_unloaded_entries();
         if is_minor || is_done || replays.may_wait() { Priority::Search } else { Priority::Corpus }
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let _phase = tracing::trace_span!(target: "phase", "replay").entered();
-        cx.session.load_entries();
+        cx.session.archive.load_entries(&cx.session.shared.replays);
         let Some(sequence) = cx.session.shared.replays.next() else {
-            if cx.session.replays_only {
+            if cx.session.settings.replays_only {
                 cx.session.finish();
             }
             return;
         };
-        cx.cost.is_uncapped = true;
+        cx.runner.cost.is_uncapped = true;
         match catch(|| reads::all_ran(|| replay(cx, executor, sequence.clone(), budget))) {
             Ok(Ok(())) => {}
-            Ok(Err(_)) => cx.session.keep_unconfirmed(),
+            Ok(Err(_)) => cx.session.archive.keep_unconfirmed(),
             Err(interrupted) => {
                 cx.session.shared.replays.put_back(sequence);
                 interrupted.resume();
             }
         }
-        cx.cost.is_uncapped = false;
+        cx.runner.cost.is_uncapped = false;
         if cx.session.shared.replays.is_empty() {
-            cx.session.prune_unconfirmed(!cx.roots.is_empty());
+            cx.session.archive.prune_unconfirmed(!cx.store.roots.is_empty());
         }
     }
 }
@@ -87,15 +97,15 @@ fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget:
         session.harness.calls.property(test) == Some(PropertyKind::UnitTest)
             && session.call_records().0.get(&test).is_some_and(|record| record.calls > 0)
     };
-    if !session.replays_only
-        && !cx.roots.is_empty()
+    if !session.settings.replays_only
+        && !cx.store.roots.is_empty()
         && sequence.transactions.last().is_some_and(|last| has_run(last.call))
     {
         return;
     }
     let sequence = session.harness.conform(sequence);
-    if cx.roots.is_empty() && !session.harness.test_steps(&sequence.setup).is_empty() {
-        cx.first_deployments(executor, budget);
+    if cx.store.roots.is_empty() && !session.harness.test_steps(&sequence.setup).is_empty() {
+        first_deployments(cx, executor, budget);
     }
     let rerun = &session.shared.replays;
     let mut prefix = PrefixHash::of(&sequence.setup);
@@ -103,10 +113,13 @@ fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget:
         return;
     };
     rerun.record(prefix, &state);
-    cx.know_instances();
+    know_instances(&mut cx.generator);
     let is_planned = session.harness.test_steps(&state.setup).is_empty();
-    if is_planned && cx.roots.len() < cx.tuning.roots && !cx.roots.iter().any(|root| root.setup == state.setup) {
-        cx.roots.push(state.clone());
+    if is_planned
+        && cx.store.roots.len() < cx.tuning.roots
+        && !cx.store.roots.iter().any(|root| root.setup == state.setup)
+    {
+        cx.store.roots.push(state.clone());
     }
     for (at, transaction) in sequence.transactions.iter().enumerate() {
         prefix = prefix.then(transaction);
@@ -116,19 +129,23 @@ fn replay(cx: &mut Context, executor: &mut Executor, sequence: Sequence, budget:
         }
         // The state advances no further, so the rest of a loop is left to the `counters` stage.
         let round = &sequence.transactions[at.saturating_sub(Loop::MAX_PERIOD)..at];
-        if state.depth > 0 && state.depth >= cx.max_depth && at > 2 * cx.max_depth && round.contains(transaction) {
+        if state.depth > 0
+            && state.depth >= cx.store.max_depth
+            && at > 2 * cx.store.max_depth
+            && round.contains(transaction)
+        {
             continue;
         }
         if budget.is_over() {
             return rerun.put_back(sequence);
         }
         rerun.count();
-        let executed = cx.execute_cheaply(executor, &state, transaction.clone(), KeepState::Yes, budget);
+        let executed = cx.execute_with(Effort::Light, executor, &state, transaction.clone(), KeepState::Yes, budget);
         // Every call but the last one succeeded before the edit.
         let is_broken = !executed.succeeded && at + 1 < sequence.transactions.len();
         if let Some(next) = executed.next {
             state = next;
-        } else if is_broken && !session.replays_only {
+        } else if is_broken && !session.settings.replays_only {
             let mut chain = Chain::new(cx, executor, budget, state);
             let _ = chain.call(transaction.clone(), &Path::default(), &[]);
             state = chain.state;
@@ -144,19 +161,19 @@ fn deploy_again(
     setup: &Setup,
     budget: &mut TransactionBudget<'_>,
 ) -> Option<Arc<State>> {
-    if let Some(root) = cx.roots.iter().find(|root| *root.setup == *setup) {
+    if let Some(root) = cx.store.roots.iter().find(|root| *root.setup == *setup) {
         return Some(root.clone());
     }
-    if let (_, Some(snapshot)) = cx.set_up(executor, setup) {
-        cx.know_created(&snapshot);
+    if let (_, Some(snapshot)) = deployments::set_up(cx, executor, setup) {
+        know_created(cx, &snapshot);
         let (setup, meter) = (setup.clone(), &cx.session.meter);
-        return Some(Arc::new(match cx.roots.first().filter(|_| cx.session.harness.has_fixed_setup()) {
+        return Some(Arc::new(match cx.store.roots.first().filter(|_| cx.session.harness.has_fixed_setup()) {
             Some(base) => State::root_beside(base, snapshot, setup, meter),
             None => State::root(snapshot, setup, meter),
         }));
     }
-    if cx.roots.is_empty() {
-        cx.first_deployments(executor, budget);
+    if cx.store.roots.is_empty() {
+        first_deployments(cx, executor, budget);
     }
-    cx.roots.first().cloned()
+    cx.store.roots.first().cloned()
 }

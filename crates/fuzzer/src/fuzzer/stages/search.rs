@@ -3,16 +3,31 @@
 
 use super::{
     invert::invert,
-    shares::{self, Claim},
+    shares::{
+        Claim, {self},
+    },
     stage::Stage,
 };
-use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context, cost::gas_of};
+use crate::{
+    coverage::survey::prove_unreachable,
+    fuzzer::{
+        budget::TransactionBudget,
+        chain::Chain,
+        context::Context,
+        deployments::{keep_root, try_setup},
+        runner::cost::gas_of,
+    },
+};
 use alloy_primitives::U256;
 use bellwether_evm::evm::{Executor, Observation, Preimage, SlotAccess, Snapshot};
-use bellwether_fork::fork::reads::{self, OnMiss};
+use bellwether_fork::fork::reads::{
+    OnMiss, {self},
+};
 use bellwether_search::{
     corpus::{Objective, State, exchange::GoalPart},
-    search::{self, KeepState, Reached, Runner, RunnerParts},
+    search::{
+        KeepState, Reached, Runner, RunnerParts, {self},
+    },
     tuning::Tuning,
 };
 use bellwether_world::{
@@ -45,17 +60,17 @@ impl JustMissed {
 
 impl Stage for JustMissed {
     fn claim(&mut self, cx: &mut Context) -> Claim {
-        cx.sync_targets();
+        cx.goals.sync_targets(&cx.session);
         if are_proofs_due(cx) {
             return Claim::Next;
         }
-        let queue = &cx.search.queue;
-        let has_objective = cx.session.techniques.just_missed && queue.has_due(cx.clock);
+        let queue = &cx.goals.search.queue;
+        let has_objective = cx.session.settings.techniques.just_missed && queue.has_due(cx.progress.clock);
         if has_objective && queue.is_near_target() {
-            Claim::Share(if cx.puts_check_first { shares::NEW_CHECK } else { shares::NEAR_TARGET })
-        } else if has_objective && cx.stale >= cx.tuning.stale_after {
+            Claim::Share(if cx.goals.puts_check_first { shares::NEW_CHECK } else { shares::NEAR_TARGET })
+        } else if has_objective && cx.progress.stale >= cx.tuning.stale_after {
             Claim::Earned(self.share)
-        } else if cx.puts_check_first {
+        } else if cx.goals.puts_check_first {
             Claim::None
         } else {
             Claim::Saving(cx.tuning.search_share_window)
@@ -65,11 +80,11 @@ impl Stage for JustMissed {
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let session = cx.session.clone();
         if are_proofs_due(cx) {
-            return session.prove_unreachable(&|| budget.is_stopped());
+            return prove_unreachable(&session, &|| budget.is_stopped());
         }
-        let (goals, programs) = (session.goals_here(), &session.harness.programs);
+        let (goals, programs) = (session.archive.goals_here(), &session.harness.programs);
         let falls_here = |goal: Objective| goals == GoalPart::ALL || goals.has(goal.number(programs));
-        let picked = cx.search.queue.pick(&session.coverage, cx.clock, falls_here, &mut cx.rng);
+        let picked = cx.goals.search.queue.pick(&session.coverage, cx.progress.clock, falls_here, &mut cx.rng);
         let Some(candidate) = picked else { return };
         let (objective, before) = (candidate.objective, budget.left());
         if let Objective::Edge(edge) = objective
@@ -78,27 +93,27 @@ impl Stage for JustMissed {
             let state = candidate.state.as_ref().unwrap_or(&candidate.entry.state);
             invert(cx, executor, (state, &candidate.entry.transaction), (Some(edge), candidate.attempt), budget);
             if !objective.is_open(&session.coverage) {
-                return self.grow(&session.tuning);
+                return self.grow(&session.settings.tuning);
             }
         }
         let reached = search::attempt(&mut Running { cx, executor, budget }, candidate);
         match reached {
             // The share grows with new code, not with a new context of known code.
             Reached::Yes if matches!(objective, Objective::EdgeInContext { .. }) => {}
-            Reached::Yes => self.grow(&session.tuning),
-            Reached::No { .. } => self.shrink(&session.tuning),
+            Reached::Yes => self.grow(&session.settings.tuning),
+            Reached::No { .. } => self.shrink(&session.settings.tuning),
         }
         let cost = before - budget.left();
         if !matches!(reached, Reached::Yes) {
-            cx.search.queue.record_cost(objective, cost);
+            cx.goals.search.queue.record_cost(objective, cost);
         }
     }
 }
 
 fn are_proofs_due(Context { session, .. }: &Context) -> bool {
-    session.techniques.lookahead
+    session.settings.techniques.lookahead
         && session.shared.unreachable().is_none()
-        && session.are_proofs_due()
+        && session.executions() > session.steering.proofs_due_after(&session.settings.tuning)
         && !session.defers_analysis()
 }
 
@@ -111,8 +126,8 @@ struct Running<'a, 'b> {
 
 impl Runner for Running<'_, '_> {
     fn parts(&mut self) -> RunnerParts<'_> {
-        let Context { rng, generator, search, .. } = &mut *self.cx;
-        RunnerParts { rng, generator, search }
+        let Context { rng, generator, goals, .. } = &mut *self.cx;
+        RunnerParts { rng, generator, search: &mut goals.search }
     }
 
     fn observation(&self) -> &Observation {
@@ -136,7 +151,8 @@ impl Runner for Running<'_, '_> {
     fn peek(&mut self, snapshot: &Snapshot, transaction: &Transaction) {
         self.budget.spend();
         self.cx.session.count();
-        let Context { session, cost, .. } = &mut *self.cx;
+        let session = &self.cx.session;
+        let cost = &mut self.cx.runner.cost;
         let call = session.harness.call(Action::Call(transaction), snapshot.moment());
         // A probe also mutates stored addresses. No real input needs those accounts, so do not fetch them from the
         // fork.
@@ -146,7 +162,7 @@ impl Runner for Running<'_, '_> {
     }
 
     fn peek_preimages(&mut self, snapshot: &Snapshot, transaction: &Transaction) -> Vec<Preimage> {
-        self.cx.peek_in_detail(self.executor, snapshot, transaction, self.budget);
+        self.cx.runner.peek_in_detail(&self.cx.session, self.executor, snapshot, transaction, self.budget);
         self.executor.observation().preimages.clone()
     }
 
@@ -158,16 +174,16 @@ impl Runner for Running<'_, '_> {
             self.budget.spend();
             self.cx.session.count();
         }
-        let (_, snapshot) = self.cx.try_setup(self.executor, &setup);
+        let (_, snapshot) = try_setup(self.cx, self.executor, &setup);
         Some(Arc::new(State::root(snapshot?, setup, &self.cx.session.meter)))
     }
 
     fn roots(&self) -> &[Arc<State>] {
-        &self.cx.roots
+        &self.cx.store.roots
     }
 
     fn keep_root(&mut self, root: Arc<State>) {
-        self.cx.keep_root(root);
+        keep_root(self.cx, root);
     }
 
     fn fixed_steps(&self) -> usize {
@@ -175,10 +191,10 @@ impl Runner for Running<'_, '_> {
     }
 
     fn states(&self) -> &[Arc<State>] {
-        &self.cx.corpus.states
+        &self.cx.store.corpus.states
     }
 
     fn max_depth(&self) -> usize {
-        self.cx.max_depth
+        self.cx.store.max_depth
     }
 }

@@ -3,14 +3,16 @@
 
 use super::{
     rehearsed::Rehearsed,
-    shares::{self, Claim},
+    shares::{
+        Claim, {self},
+    },
     stage::Stage,
 };
 use crate::{
     fuzzer::{
         budget::TransactionBudget,
         context::Context,
-        repetition::{Repetition, repaired},
+        repetition::{Repetition, call_beyond, repaired},
     },
     session::{Session, seeds::Seeds},
 };
@@ -38,7 +40,9 @@ impl Stage for Seed {
         match self.seeds.passes() {
             None => Claim::None,
             // The kept states have the seeds of the last build.
-            Some(_) if cx.puts_check_first && cx.frontier.has_way_to_new_check() => Claim::Share(shares::LATER_SEEDS),
+            Some(_) if cx.goals.puts_check_first && cx.goals.frontier.has_way_to_new_check() => {
+                Claim::Share(shares::LATER_SEEDS)
+            }
             Some(..EAGER_PASSES) => Claim::Share(shares::FIRST_SEEDS),
             Some(_) => Claim::Share(shares::LATER_SEEDS),
         }
@@ -48,7 +52,7 @@ impl Stage for Seed {
         if self.rehearsed.has_next(cx) {
             return self.rehearsed.run_next(cx, executor, budget);
         }
-        let (harness, root) = (cx.session.harness.clone(), cx.roots[0].clone());
+        let (harness, root) = (cx.session.harness.clone(), cx.store.roots[0].clone());
         budget.spend();
         cx.session.count();
         executor.set_instruments(&Instruments { calls: true, ..Instruments::default() });
@@ -56,7 +60,7 @@ impl Stage for Seed {
         let seed = self.seeds.next(&harness, executor, &mut cx.rng);
         executor.set_light(false);
         harness.world.prepare(executor);
-        executor.set_instruments(cx.oracles.instruments());
+        executor.set_instruments(cx.judge.oracles.instruments());
         let Some(seed) = seed.filter(|seed| !seed.calls.is_empty()) else { return };
 
         let suite = &seed.suite.name;
@@ -84,9 +88,9 @@ impl Stage for Seed {
             }
         }
         if seed.is_unit_test && !std::sync::Arc::ptr_eq(&state, &root) {
-            cx.keep_state(&state);
+            cx.store.keep_state(&cx.session, &state, &mut cx.rng);
         }
-        cx.call_beyond(executor, &state, budget);
+        call_beyond(cx, executor, &state, budget);
     }
 
     fn join(&mut self, session: &Session) {

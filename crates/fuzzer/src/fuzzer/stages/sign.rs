@@ -4,7 +4,7 @@
 //! call with real amounts.
 
 use super::{shares::Claim, stage::Stage};
-use crate::fuzzer::{budget::TransactionBudget, context::Context};
+use crate::fuzzer::{budget::TransactionBudget, context::Context, deployments, effort::Effort};
 use alloy_primitives::U256;
 use bellwether_evm::evm::Executor;
 use bellwether_oracle::attack::{calls::with_word, effects::is_user};
@@ -49,11 +49,12 @@ impl Stage for Sign {
         self.root = self.root.take().or_else(|| {
             // The first root may have random arguments without the owner's address, so it is only a fallback for the
             // plan.
-            let bases = [&cx.session.harness.setup, &*cx.roots[0].setup];
+            let bases = [&cx.session.harness.setup, &*cx.store.roots[0].setup];
             let mut setups =
                 bases.map(|base| base.with_signers(World::owner(), &World::senders())).into_iter().flatten();
-            setups
-                .find_map(|setup| Some(Arc::new(State::root(cx.set_up(executor, &setup).1?, setup, &cx.session.meter))))
+            setups.find_map(|setup| {
+                Some(Arc::new(State::root(deployments::set_up(cx, executor, &setup).1?, setup, &cx.session.meter)))
+            })
         });
         let Some(root) = &self.root else { return self.left.clear() };
         let transaction = cx.generator.transaction(&mut cx.rng, call);
@@ -65,14 +66,13 @@ impl Stage for Sign {
             .filter(|(field, _)| matches!(field.leaf(table.function(call)), Some(Type::Uint(9..))));
         let emptied =
             numbers.take(MAX_NUMBERS).filter_map(|(field, _)| with_word(&table, &transaction, &field, U256::ZERO));
-        cx.sampling.takes_all = is_wanted;
+        let effort = if is_wanted { Effort::AllOracles } else { Effort::Usual };
         for (tried, attempt) in std::iter::once(transaction.clone()).chain(emptied).enumerate() {
-            let succeeded = cx.execute(executor, root, attempt, KeepState::IfNewPath, budget).succeeded;
+            let succeeded = cx.execute_with(effort, executor, root, attempt, KeepState::IfNewPath, budget).succeeded;
             *successes += u32::from(succeeded && is_wanted);
             if succeeded || !is_wanted || budget.is_spent() || tried == 0 && !executor.recovered() {
                 break;
             }
         }
-        cx.sampling.takes_all = false;
     }
 }

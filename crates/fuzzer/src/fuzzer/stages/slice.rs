@@ -4,7 +4,7 @@
 use crate::fuzzer::{
     chain::{Chain, Demand},
     context::Context,
-    evaluations::Evaluation,
+    goals::evaluations::Evaluation,
 };
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
@@ -58,7 +58,8 @@ pub(super) fn explore(chain: &mut Chain<'_, '_>, evaluation: &Evaluation) {
 }
 
 fn call_writer(chain: &mut Chain<'_, '_>, evaluation: &Evaluation) -> bool {
-    let Context { examples, frontier, generator, rng, .. } = &mut *chain.cx;
+    let Context { feedbacks, goals, generator, rng, .. } = &mut *chain.cx;
+    let (examples, frontier) = (&feedbacks.examples, &goals.frontier);
     // Most functions read the owner and the addresses of dependencies, and few checks depend on those.
     let mut reads = Vec::from_iter(&evaluation.reads);
     if rng.random_ratio(7, 8) {
@@ -95,7 +96,7 @@ fn call_writer(chain: &mut Chain<'_, '_>, evaluation: &Evaluation) -> bool {
 /// Repeats the call, and some variants of it. Mostly the chain then goes on from the state before them.
 fn evaluate(chain: &mut Chain<'_, '_>, evaluation: &Evaluation) {
     let before = chain.state.clone();
-    let mut call = chain.renaming.apply(&evaluation.call, &chain.cx.generator, &chain.cx.guards);
+    let mut call = chain.renaming.apply(&evaluation.call, &chain.cx.generator, &chain.cx.feedbacks.guards);
     if !chain.keeps_delays {
         call.env = EnvStep::default();
     }

@@ -1,7 +1,7 @@
 //! Builds new sequences from known steps, with no branch in view: chains examples, crosses two sequences, or edits one.
 
 use super::stage::Stage;
-use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context};
+use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context, pick::state_to_extend};
 use bellwether_evm::evm::Executor;
 use rand::RngExt;
 
@@ -9,18 +9,18 @@ pub(super) struct Splice;
 
 impl Stage for Splice {
     fn weight(&self, cx: &Context) -> u32 {
-        if cx.corpus.entries.is_empty() { 0 } else { cx.tuning.mutate_sequence_weight }
+        if cx.store.corpus.entries.is_empty() { 0 } else { cx.tuning.mutate_sequence_weight }
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let start = cx.state_to_extend();
-        if cx.rng.random() && !cx.examples.is_empty() {
+        let start = state_to_extend(cx);
+        if cx.rng.random() && !cx.feedbacks.examples.is_empty() {
             let mut chain = Chain::new(cx, executor, budget, start);
             for _ in 0..chain.cx.rng.random_range(1..=chain.cx.tuning.max_walk) {
                 chain.append_example();
             }
         } else {
-            let entry = cx.pick_entry();
+            let entry = cx.store.pick_entry(&cx.feedbacks.successes, &mut cx.rng);
             let mut chain = Chain::new(cx, executor, budget, entry.state.clone());
             if chain.cx.rng.random_ratio(1, 3) {
                 // Crossover (sFuzz, Algorithm 1).

@@ -3,10 +3,15 @@
 
 use super::{
     indirect::routed,
-    shares::{self, Claim},
+    shares::{
+        Claim, {self},
+    },
     stage::Stage,
 };
-use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context, literal_senders::is_outsider};
+use crate::fuzzer::{
+    budget::TransactionBudget, chain::Chain, context::Context, deployments::keep_repaired,
+    feedbacks::literal_senders::is_outsider, pick, pick::state_to_extend, reuse::reuse_arguments,
+};
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::Executor;
 use bellwether_world::{
@@ -56,7 +61,7 @@ impl Unblock {
                 continue;
             }
             let is_in_setup = harness.setup.steps().iter().any(|step| step.call_id() == call);
-            let importance = match (cx.frontier.checked_functions.contains(&call), calls.can_change_state(call)) {
+            let importance = match (cx.goals.frontier.checked_functions.contains(&call), calls.can_change_state(call)) {
                 _ if is_in_setup => 1,
                 (true, _) => 16,
                 (false, true) => 4,
@@ -80,37 +85,40 @@ impl Stage for Unblock {
         }
         let share = self.blocked.iter().map(BlockedFunction::weight).sum::<u64>().min(shares::UNBLOCK);
         // The project's tests show how most functions succeed.
-        let has_tests = cx.session.harness.has_fixed_setup() || cx.session.has_other_world();
-        Claim::Share(if has_tests { share / 4 } else { share }).when(!self.blocked.is_empty() && cx.clock >= START)
+        let has_tests = cx.session.harness.has_fixed_setup() || cx.session.role.has_other_world();
+        Claim::Share(if has_tests { share / 4 } else { share })
+            .when(!self.blocked.is_empty() && cx.progress.clock >= START)
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let leading = BTreeSet::from_iter(cx.frontier.functions_before_targets());
+        let leading = BTreeSet::from_iter(cx.goals.frontier.functions_before_targets());
         for function in &mut self.blocked {
             function.leads_to_target = leading.contains(&function.call);
         }
         let Ok(function) = self.blocked.choose_weighted_mut(&mut cx.rng, BlockedFunction::weight) else { return };
-        let progress = cx.successes.progress(function.call);
+        let progress = cx.feedbacks.successes.progress(function.call);
         let left = budget.left();
         if function.repairs.0 != progress {
             function.repairs = (progress, 0);
         }
-        if let Some(furthest) = cx.successes.furthest(function.call).filter(|_| function.repairs.1 < MAX_REPAIRS) {
-            let call = cx.again(furthest.transaction.clone());
+        if let Some(furthest) =
+            cx.feedbacks.successes.furthest(function.call).filter(|_| function.repairs.1 < MAX_REPAIRS)
+        {
+            let call = pick::again(furthest.transaction.clone(), &mut cx.rng);
             let repaired = repair_world(&mut Chain::new(cx, executor, budget, furthest.state.clone()), &call);
             function.repairs.1 += if repaired.is_some() { 1 } else { MAX_REPAIRS / 2 };
         }
         while left - budget.left() < TURN && !budget.is_spent() && is_blocked(cx, function.call) {
-            let start = cx.state_to_extend();
+            let start = state_to_extend(cx);
             let mut chain = Chain::new(cx, executor, budget, start);
             if attempt(&mut chain, function.call).is_some_and(|blocked| lacks_writer(cx, &blocked)) {
                 function.spent += PATIENCE;
             }
         }
         // Some functions never write.
-        let factor = if cx.successes.has(function.call) { 4 } else { 1 };
+        let factor = if cx.feedbacks.successes.has(function.call) { 4 } else { 1 };
         function.spent += factor * (left - budget.left());
-        if cx.successes.progress(function.call) > progress {
+        if cx.feedbacks.successes.progress(function.call) > progress {
             function.spent /= 4;
         }
     }
@@ -126,14 +134,16 @@ impl BlockedFunction {
 
 /// A call that succeeds and changes nothing may have gone around the guards, as an empty batch does.
 fn is_blocked(cx: &Context, function: CallId) -> bool {
-    let has_guard = cx.generator.calls.can_change_state(function) && cx.successes.furthest(function).is_some();
-    !cx.successes.has(function) || has_guard
+    let has_guard =
+        cx.generator.calls.can_change_state(function) && cx.feedbacks.successes.furthest(function).is_some();
+    !cx.feedbacks.successes.has(function) || has_guard
 }
 
 /// Whether a guard reads only variables that neither the setup nor any known call writes.
 fn lacks_writer(cx: &Context, blocked: &Blocked) -> bool {
-    let is_written =
-        |place: &Place| cx.examples.has_writer(place.variable) || !cx.guards.setup.of(place.variable).is_empty();
+    let is_written = |place: &Place| {
+        cx.feedbacks.examples.has_writer(place.variable) || !cx.feedbacks.guards.setup.of(place.variable).is_empty()
+    };
     !blocked.places.is_empty() && !blocked.places.iter().any(is_written)
 }
 
@@ -164,18 +174,18 @@ fn attempt(chain: &mut Chain<'_, '_>, function: CallId) -> Option<Box<Blocked>> 
 /// A new call or the one that got furthest, related to the chain's state. This may move the chain.
 fn first_call(chain: &mut Chain<'_, '_>, function: CallId) -> Transaction {
     let cx = &mut *chain.cx;
-    let mut call = match (cx.successes.furthest(function), cx.rng.random_range(0..8_u32)) {
+    let mut call = match (cx.feedbacks.successes.furthest(function), cx.rng.random_range(0..8_u32)) {
         (Some(furthest), 0 | 1) => {
-            let call = cx.again(furthest.transaction.clone());
+            let call = pick::again(furthest.transaction.clone(), &mut cx.rng);
             chain.state = furthest.state.clone();
             chain.leave_oddities();
             return call;
         }
         (Some(furthest), 2) => {
             chain.state = furthest.state.clone();
-            cx.again(furthest.transaction.clone())
+            pick::again(furthest.transaction.clone(), &mut cx.rng)
         }
-        (Some(furthest), 3 | 4) => cx.again(furthest.transaction.clone()),
+        (Some(furthest), 3 | 4) => pick::again(furthest.transaction.clone(), &mut cx.rng),
         (_, 5) => {
             let sender = cx.generator.transaction(&mut cx.rng, function).sender;
             if cx.rng.random() {
@@ -190,7 +200,7 @@ fn first_call(chain: &mut Chain<'_, '_>, function: CallId) -> Transaction {
         0 => {}
         1 | 2 => chain.vary(&mut call),
         3..6 => chain.follow_last_step(&mut call),
-        _ => cx.reuse_arguments(&chain.state, &mut call),
+        _ => reuse_arguments(cx, &chain.state, &mut call),
     }
     call
 }
@@ -240,7 +250,7 @@ fn with_an_instance(chain: &mut Chain<'_, '_>, call: &Transaction, blocked: &Blo
 fn in_another_setup(chain: &mut Chain<'_, '_>, call: &Transaction, blocked: &Blocked) -> Option<()> {
     let root = chain.change_setup(call, &blocked.places, Goal::LastCheck)?;
     if chain.achieve(call.clone(), &Path::default(), &[], DEPTH) {
-        chain.cx.keep_repaired(root);
+        keep_repaired(chain.cx, root);
     }
     Some(())
 }
@@ -258,7 +268,7 @@ fn repair_world(chain: &mut Chain<'_, '_>, call: &Transaction) -> Option<()> {
     if chain.call(blocked.call.clone(), &path, &[]).err().is_none_or(is_further)
         || chain.achieve(ordinary, &path, &[], DEPTH)
     {
-        chain.cx.keep_repaired(root);
+        keep_repaired(chain.cx, root);
     }
     Some(())
 }

@@ -2,7 +2,7 @@
 //! function.
 
 use super::{shares::Claim, stage::Stage};
-use crate::fuzzer::{budget::TransactionBudget, context::Context};
+use crate::fuzzer::{budget::TransactionBudget, context::Context, deployments, effort::Effort};
 use alloy_primitives::U256;
 use bellwether_evm::evm::Executor;
 use bellwether_oracle::experiment::map_accounts;
@@ -20,7 +20,9 @@ pub(super) struct Uninitialized {
 
 impl Stage for Uninitialized {
     fn claim(&mut self, cx: &mut Context) -> Claim {
-        Claim::Next.when(!self.was_tried && cx.index == 0 && cx.max_depth > 0 && cx.session.harness.proxied().is_none())
+        Claim::Next.when(
+            !self.was_tried && cx.store.index == 0 && cx.store.max_depth > 0 && cx.session.harness.proxied().is_none(),
+        )
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
@@ -55,7 +57,10 @@ fn front_run(cx: &mut Context, executor: &mut Executor, at: usize, budget: &mut 
         }
     });
     let setup = Setup::new(steps[..at].to_vec())?;
-    let root = Arc::new(State { oddities: 2, ..State::root(cx.set_up(executor, &setup).1?, setup, &cx.session.meter) });
+    let root = Arc::new(State {
+        oddities: 2,
+        ..State::root(deployments::set_up(cx, executor, &setup).1?, setup, &cx.session.meter)
+    });
     let state = [alone, initialize].into_iter().find_map(|call| {
         (!budget.is_spent()).then(|| cx.execute(executor, &root, call, KeepState::Yes, budget).next)?
     })?;
@@ -68,9 +73,7 @@ fn front_run(cx: &mut Context, executor: &mut Executor, at: usize, budget: &mut 
         if budget.is_spent() {
             return None;
         }
-        cx.sampling.takes_all = true;
-        cx.execute(executor, &state, call, KeepState::IfNewPath, budget);
-        cx.sampling.takes_all = false;
+        cx.execute_with(Effort::AllOracles, executor, &state, call, KeepState::IfNewPath, budget);
     }
     Some(())
 }

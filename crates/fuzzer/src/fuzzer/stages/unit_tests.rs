@@ -2,7 +2,7 @@
 
 use super::{shares::Claim, stage::Stage};
 use crate::{
-    fuzzer::{budget::TransactionBudget, context::Context},
+    fuzzer::{budget::TransactionBudget, context::Context, properties::call_property},
     session::{Session, priority::Priority},
 };
 use bellwether_evm::evm::Executor;
@@ -53,8 +53,12 @@ impl UnitTests {
     /// The blocks after which an attempt is given up. A long test that holds up no other has no reason to start again, except in
     /// an editor, where it gives way to the search of the edit.
     fn limit(&self, attempt: &Attempt, cx: &Context) -> u64 {
-        let is_alone = self.unrun.is_empty() && self.slow.is_empty() && !cx.has_untried_tests;
-        if is_alone && attempt.blocks > FIRST_ATTEMPT && !cx.session.keeps_states { u64::MAX } else { attempt.blocks }
+        let is_alone = self.unrun.is_empty() && self.slow.is_empty() && !cx.runner.has_untried_tests;
+        if is_alone && attempt.blocks > FIRST_ATTEMPT && !cx.session.settings.keeps_states {
+            u64::MAX
+        } else {
+            attempt.blocks
+        }
     }
 
     fn postpone(&mut self, attempt: Attempt) {
@@ -82,7 +86,7 @@ fn priority(session: &Session, test: CallId, row: usize) -> Priority {
 
 impl Stage for UnitTests {
     fn claim(&mut self, cx: &mut Context) -> Claim {
-        Claim::Next.when(self.has_unrun_tests() || !self.slow.is_empty() && !cx.has_untried_tests)
+        Claim::Next.when(self.has_unrun_tests() || !self.slow.is_empty() && !cx.runner.has_untried_tests)
     }
 
     fn has_unrun_tests(&self) -> bool {
@@ -96,16 +100,16 @@ impl Stage for UnitTests {
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let _phase = tracing::trace_span!(target: "phase", "tests").entered();
-        let (root, priority) = (cx.roots[0].clone(), self.priority(cx));
+        let (root, priority) = (cx.store.roots[0].clone(), self.priority(cx));
         if let Some(&property) = self.slow.front().filter(|_| self.unrun.is_empty()) {
-            cx.call_property(executor, &root, property, budget);
+            call_property(cx, executor, &root, property, budget);
             self.slow.pop_front();
         }
         while !budget.is_spent()
             && let Some(attempt) = self.unrun.pop_if(|attempt| attempt.priority == priority)
         {
             let limit = self.limit(&attempt, cx);
-            if within(limit, || cx.call_property(executor, &root, attempt.property, budget)).is_err() {
+            if within(limit, || call_property(cx, executor, &root, attempt.property, budget)).is_err() {
                 self.postpone(attempt);
                 cx.recover(executor);
                 check();

@@ -3,10 +3,17 @@
 //! other stages go on from the upgraded state.
 
 use super::{
-    shares::{self, Claim},
+    shares::{
+        Claim, {self},
+    },
     stage::Stage,
 };
-use crate::fuzzer::{budget::TransactionBudget, context::Context};
+use crate::{
+    fuzzer::{
+        budget::TransactionBudget, context::Context, created::know_created, deployments, pick, pick::state_to_extend,
+    },
+    session::Triage,
+};
 use alloy_primitives::U256;
 use bellwether_evm::evm::Executor;
 use bellwether_oracle::{
@@ -52,7 +59,7 @@ impl Stage for Upgrade {
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         if std::mem::replace(&mut self.has_started, true) {
             upgrade_later(cx, executor, budget);
-        } else if cx.index == 0 {
+        } else if cx.store.index == 0 {
             start(cx, executor, budget);
         }
     }
@@ -60,7 +67,7 @@ impl Stage for Upgrade {
 
 /// Tries the planned setup: each getter, an attacker's call of each initializer, and a migration that the plan could not make.
 fn start(cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-    let (harness, root) = (cx.session.harness.clone(), cx.roots[0].clone());
+    let (harness, root) = (cx.session.harness.clone(), cx.store.roots[0].clone());
     let getters =
         harness.interface().functions.iter().filter(|it| it.kind == FunctionKind::Function && !it.can_change_state());
     for getter in getters.filter(|getter| getter.inputs.is_empty()) {
@@ -102,7 +109,7 @@ fn as_attacker(harness: &Harness, planned: &Transaction) -> Option<Transaction> 
 fn upgrade_later(cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) -> Option<()> {
     let harness = cx.session.harness.clone();
     // The corpus keeps one call for each path, which may have an amount of zero. An example has an effect.
-    let known = if cx.rng.random_bool(0.5) { cx.state_to_extend() } else { cx.pick_state() }.sequence();
+    let known = if cx.rng.random_bool(0.5) { state_to_extend(cx) } else { cx.store.pick_state(&mut cx.rng) }.sequence();
     let rules = harness.calls.proxy_rules()?;
     let is_upgrade = |call: &Transaction| {
         call.call.target == InstanceId::MAIN
@@ -110,7 +117,7 @@ fn upgrade_later(cx: &mut Context, executor: &mut Executor, budget: &mut Transac
     };
     let is_plain = |call: &&Transaction| call.is_plain() && !harness.is_forced(call) && !is_upgrade(call);
     let mut calls = Vec::from_iter(known.transactions.iter().filter(is_plain).cloned());
-    calls.extend(cx.state_changing().filter(|call| is_plain(&call)));
+    calls.extend(pick::state_changing(cx).filter(|call| is_plain(&call)));
     let later = calls.split_off(cx.rng.random_range(calls.len().min(1)..=calls.len()));
     let mut history = rules.parts(known.setup.steps())?.history.to_vec();
     if history.len() + calls.len() > MAX_HISTORY {
@@ -121,19 +128,19 @@ fn upgrade_later(cx: &mut Context, executor: &mut Executor, budget: &mut Transac
 
     let setup = rules.setup_with(&history);
     spend(cx, budget, history.len() as u64);
-    let snapshot = cx.set_up(executor, &setup).1?;
+    let snapshot = deployments::set_up(cx, executor, &setup).1?;
     compare(cx, executor, &setup, &later, budget);
-    cx.know_created(&snapshot);
-    let state = Arc::new(State::root_beside(&cx.roots[0], snapshot, setup.clone(), &cx.session.meter));
+    know_created(cx, &snapshot);
+    let state = Arc::new(State::root_beside(&cx.store.roots[0], snapshot, setup.clone(), &cx.session.meter));
     // The first root is the planned one.
-    match cx.roots.len() < cx.tuning.roots.max(2) {
-        true => cx.roots.push(state.clone()),
+    match cx.store.roots.len() < cx.tuning.roots.max(2) {
+        true => cx.store.roots.push(state.clone()),
         false => {
-            let index = cx.rng.random_range(1..cx.roots.len());
-            cx.roots[index] = state.clone();
+            let index = cx.rng.random_range(1..cx.store.roots.len());
+            cx.store.roots[index] = state.clone();
         }
     }
-    let following = Vec::from_iter((0..FOLLOWING_CALLS).filter_map(|_| cx.state_changing()));
+    let following = Vec::from_iter((0..FOLLOWING_CALLS).filter_map(|_| pick::state_changing(cx)));
     make_calls(cx, executor, state, later.into_iter().chain(following), budget);
     for _ in 0..MIGRATIONS {
         vary_migration(cx, executor, setup.clone(), budget);
@@ -156,8 +163,8 @@ fn vary_migration(
     setup.call_mut(position)?.arguments[argument] = drawn.swap_remove(argument);
 
     spend(cx, budget, 1);
-    let snapshot = cx.set_up(executor, &setup).1?;
-    let state = Arc::new(State::root_beside(&cx.roots[0], snapshot, setup, &cx.session.meter));
+    let snapshot = deployments::set_up(cx, executor, &setup).1?;
+    let state = Arc::new(State::root_beside(&cx.store.roots[0], snapshot, setup, &cx.session.meter));
     let calls = Vec::from_iter((0..FOLLOWING_CALLS).filter_map(|_| cx.generator.any_transaction(&mut cx.rng)));
     make_calls(cx, executor, state, calls.into_iter(), budget);
     Some(())
@@ -229,7 +236,7 @@ fn compare(
 
 fn confirm(cx: &mut Context, sequence: &Sequence, violation: Violation) {
     let session = cx.session.clone();
-    if session.confirm_unclaimed(&mut cx.oracles, sequence, violation) {
+    if Triage::of(&session).confirm_unclaimed(&mut cx.judge.oracles, sequence, violation) {
         session.refresh();
     }
 }

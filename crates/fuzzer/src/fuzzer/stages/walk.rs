@@ -2,7 +2,7 @@
 //! by the call that looks it up. A function that chance has left out is called early on, so that a short run tries them all.
 
 use super::{call_from_state::call_from_state, shares::Claim, stage::Stage};
-use crate::fuzzer::{budget::TransactionBudget, context::Context};
+use crate::fuzzer::{budget::TransactionBudget, context::Context, effort::Effort, pick, reuse::reuse_arguments};
 use bellwether_evm::evm::Executor;
 use bellwether_search::{corpus::State, search::KeepState};
 use bellwether_world::input::{CallId, CallTable, Transaction};
@@ -27,15 +27,15 @@ impl Walk {
 
     /// Whether a function is overdue for its first call.
     fn has_overdue(&mut self, cx: &Context) -> bool {
-        if self.uncalled.is_empty() || cx.clock < ROLL_CALL {
+        if self.uncalled.is_empty() || cx.progress.clock < ROLL_CALL {
             return false;
         }
         let records = cx.session.call_records();
         // A single call may have sent ether to a function that is not payable.
         let count = |call: &CallId| {
-            records.0.get(call).into_iter().chain(cx.records.0.get(call)).map(|record| record.calls).sum::<u64>()
+            records.0.get(call).into_iter().chain(cx.runner.records.0.get(call)).map(|record| record.calls).sum::<u64>()
         };
-        self.uncalled.retain(|call| count(call) < 2 && !cx.successes.has(*call));
+        self.uncalled.retain(|call| count(call) < 2 && !cx.feedbacks.successes.has(*call));
         !self.uncalled.is_empty()
     }
 }
@@ -62,25 +62,27 @@ impl Stage for Walk {
         if cx.rng.random_range(0..self.weight(cx).max(1)) < cx.tuning.call_from_state_weight {
             return call_from_state(cx, executor, None, budget);
         }
-        let mut state = cx.pick_state();
+        let mut state = cx.store.pick_state(&mut cx.rng);
         let mut looked_for = None;
         for _ in 0..cx.rng.random_range(1..=cx.tuning.max_walk) {
-            if budget.is_spent() || state.depth >= cx.max_depth {
+            if budget.is_spent() || state.depth >= cx.store.max_depth {
                 return;
             }
             let Some(transaction) = looked_for.take().or_else(|| related(cx, &state, next_transaction)) else {
                 break;
             };
-            if let Some(next) = cx.execute_cheaply(executor, &state, transaction, KeepState::Yes, budget).next {
+            if let Some(next) =
+                cx.execute_with(Effort::Light, executor, &state, transaction, KeepState::Yes, budget).next
+            {
                 let (_, entered) = next.from.as_ref().expect("a transaction led here");
-                looked_for = cx.keys.looked_for(entered, &cx.session.harness.calls).cloned();
+                looked_for = cx.feedbacks.keys.looked_for(entered, &cx.session.harness.calls).cloned();
                 state = next;
             }
         }
         if !budget.is_spent()
             && let Some(transaction) = looked_for.or_else(|| related(cx, &state, last_transaction))
         {
-            cx.execute_cheaply(executor, &state, transaction, KeepState::IfNewPath, budget);
+            cx.execute_with(Effort::Light, executor, &state, transaction, KeepState::IfNewPath, budget);
         }
     }
 }
@@ -88,26 +90,26 @@ impl Stage for Walk {
 /// A random call that reuses values of the calls before it.
 fn related(cx: &mut Context, state: &State, draw: fn(&mut Context) -> Option<Transaction>) -> Option<Transaction> {
     let mut transaction = draw(cx)?;
-    cx.reuse_arguments(state, &mut transaction);
+    reuse_arguments(cx, state, &mut transaction);
     cx.session.harness.calls.draw_fixtures(&mut cx.rng, &mut transaction);
     Some(transaction)
 }
 
 /// The next call of a walk. In assertion mode, most calls go evenly to the functions that have not failed, views included.
 fn next_transaction(cx: &mut Context) -> Option<Transaction> {
-    match cx.frontier.open_checks.pick(&mut cx.rng) {
+    match cx.goals.frontier.open_checks.pick(&mut cx.rng) {
         Some(function) if cx.rng.random_bool(OPEN_CHECK_CALLS) => Some(cx.generator.transaction(&mut cx.rng, function)),
-        _ => cx.state_changing(),
+        _ => pick::state_changing(cx),
     }
 }
 
 /// The last call of a walk. Half of the time it calls a function that needs other states, if there is one.
 fn last_transaction(cx: &mut Context) -> Option<Transaction> {
-    if cx.search.demanding.is_empty() || cx.rng.random() {
+    if cx.goals.search.demanding.is_empty() || cx.rng.random() {
         return cx.generator.any_transaction(&mut cx.rng);
     }
-    let at = cx.rng.random_range(0..cx.search.demanding.len());
-    let function = *cx.search.demanding.keys().nth(at)?;
+    let at = cx.rng.random_range(0..cx.goals.search.demanding.len());
+    let function = *cx.goals.search.demanding.keys().nth(at)?;
     Some(cx.generator.transaction(&mut cx.rng, function))
 }
 

@@ -1,6 +1,6 @@
 //! Tries a finding on the other contracts that inherit its code. It counts for those on which it fails too.
 
-use crate::session::{model::Session, sessions::Sessions};
+use crate::session::{model::Session, sessions::Sessions, triage::Triage};
 use bellwether_finding::Finding;
 use bellwether_source::compile::SourceId;
 use bellwether_world::harness::HarnessKind;
@@ -19,7 +19,7 @@ pub fn link_relatives(sessions: &Sessions) {
         sessions
             .values()
             .filter(is_linked)
-            .map(|session| (session, session.own_files.get_or_init(|| own_files(session)))),
+            .map(|session| (session, session.links.own_files.get_or_init(|| own_files(session)))),
     );
     let mut by_file: BTreeMap<SourceId, Vec<Weak<Session>>> = BTreeMap::new();
     for (session, files) in
@@ -31,7 +31,7 @@ pub fn link_relatives(sessions: &Sessions) {
     }
     for (session, files) in linked {
         let relatives = files.iter().filter_map(|file| Some((*file, by_file.get(file)?.clone())));
-        *session.relatives.lock() = relatives.collect();
+        *session.links.relatives.lock() = relatives.collect();
     }
 }
 
@@ -42,20 +42,20 @@ fn own_files(session: &Session) -> BTreeSet<SourceId> {
     files.filter(|file| !build.source(*file).foreign).collect()
 }
 
-impl Session {
+impl Triage<'_> {
     /// Makes the calls of an error or a warning on each contract that may have its code.
     pub(in crate::session) fn try_on_relatives(&self, finding: &Finding) {
-        if !finding.is_serious() || self.harness.proxied().is_some() {
+        if !finding.is_serious() || self.session.harness.proxied().is_some() {
             return;
         }
         let file = finding.violation.place.source;
-        let relatives = self.relatives.lock().get(&file).cloned();
+        let relatives = self.session.links.relatives.lock().get(&file).cloned();
         for relative in relatives.iter().flatten().filter_map(Weak::upgrade) {
             // A violation's location belongs to one build.
-            let is_other = relative.harness.contract != self.harness.contract
+            let is_other = relative.harness.contract != self.session.harness.contract
                 && Arc::ptr_eq(&relative.harness.build, &finding.harness.build);
             if is_other && !relative.findings.reports(&finding.violation, finding.most) {
-                relative.adopt(finding);
+                Triage::of(&relative).adopt(finding);
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use crate::{
     event::Event,
-    session::{findings::Earlier, model::Session},
+    session::{findings::Earlier, triage::Triage},
 };
 use bellwether_finding::{Discovery, Finding, NOT_REPLAYED, RESTORE_WORLD};
 use bellwether_fork::{
@@ -14,13 +14,14 @@ use bellwether_oracle::{
     oracle::{self, OracleSet, Violation},
     proof::{Checked, Skip},
 };
+use bellwether_search::corpus::store::KeptFinding;
 use bellwether_world::{
     harness::Harness,
     input::{Adapted, Sequence},
 };
 use std::sync::Arc;
 
-impl Session {
+impl Triage<'_> {
     /// Like [`replay_earlier`](Self::replay_earlier), for confirmed findings.
     pub(crate) fn replay(&self, old: &[Arc<Finding>]) -> Vec<String> {
         self.replay_earlier(&Earlier::all(old, false))
@@ -35,11 +36,11 @@ impl Session {
         if earlier.is_empty() {
             return Vec::new();
         }
-        let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
+        let mut oracles = OracleSet::of(&self.session.harness, oracle::all()).under(&self.session.config());
         let mut gone = Vec::new();
         for old in earlier {
             let replay = || {
-                let replayed = self.contain(Activity::Replaying, || self.replay_one(&mut oracles, old));
+                let replayed = self.session.contain(Activity::Replaying, || self.replay_one(&mut oracles, old));
                 replayed.unwrap_or_else(|| Checked::skipped(NOT_REPLAYED, "its replay panicked", InternalError::REMEDY))
             };
             match within(QUICK_BLOCKS, replay) {
@@ -50,52 +51,61 @@ impl Session {
         self.release_obsolete(gone)
     }
 
+    /// Replays saved findings. Returns the sequences of those that stay undecided, for the fuzzers to start from.
+    pub fn replay_kept(&self, kept: &[KeptFinding]) -> Vec<Sequence> {
+        self.replay_earlier(&Vec::from_iter(kept.iter().map(|old| Earlier::stored(old.saved.clone()))));
+        let undecided = self.session.findings.undecided();
+        let open = kept.iter().filter(|old| undecided.iter().any(|(it, _)| it.saved.id == old.saved.id));
+        open.filter_map(|old| old.sequence.clone()).collect()
+    }
+
     /// Leaves a finding undecided until the session's shrinking task has replayed it. Returns its id if its code is deleted.
     pub fn replay_later(&self, old: &Arc<Earlier>) -> Option<String> {
         let deleted =
             self.carry_over(old, Checked::skipped(NOT_REPLAYED, "its replay has not finished", "allow more time"));
-        self.shrinks.push_recheck(old.clone());
+        self.session.shrinks.push_recheck(old.clone());
         deleted
     }
 
     /// Replays a finding that was [left for later](Self::replay_later), and reports the result.
     pub(crate) fn recheck(&self, old: &Arc<Earlier>) {
-        let mut oracles = OracleSet::of(&self.harness, oracle::all()).under(&self.config());
+        let mut oracles = OracleSet::of(&self.session.harness, oracle::all()).under(&self.session.config());
         let gone = self.carry_over(old, self.replay_one(&mut oracles, old));
         if let Some(finding) = &old.finding {
-            self.findings.stop_awaiting(finding);
+            self.session.findings.stop_awaiting(finding);
         }
         for id in self.release_obsolete(Vec::from_iter(gone)) {
-            self.emit(Event::Fixed { generation: self.generation, id });
+            self.session.emit(Event::Fixed { generation: self.session.generation, id });
         }
     }
 
     /// Sets the findings that are about to be replayed. Fuzzers leave their violations alone until then, so that a shrunk
     /// sequence is not replaced by a long one.
     pub fn await_replay_of(&self, earlier: &[Arc<Earlier>]) {
-        self.findings.set_awaited(earlier.iter().filter_map(|old| old.finding.clone()).collect());
+        self.session.findings.set_awaited(earlier.iter().filter_map(|old| old.finding.clone()).collect());
     }
 
     pub(super) fn awaits_replay(&self, violation: &Violation) -> bool {
-        self.findings.awaits(|old| {
+        self.session.findings.awaits(|old| {
             old.violation.oracle == violation.oracle
-                && expression(&old.harness, &old.violation) == expression(&self.harness, violation)
+                && expression(&old.harness, &old.violation) == expression(&self.session.harness, violation)
         })
     }
 
     /// The findings for the next build to replay: `confirmed`, and those that no replay has decided.
     pub fn with_undecided(&self, confirmed: &[Arc<Finding>]) -> Vec<Arc<Earlier>> {
-        let undecided = self.findings.undecided().into_iter().map(|(old, _)| old);
+        let undecided = self.session.findings.undecided().into_iter().map(|(old, _)| old);
         Earlier::all(confirmed, false).into_iter().chain(undecided).collect()
     }
 
     /// Records the result of a replay. Returns the old id, if the replay was conclusive.
     fn carry_over(&self, old: &Arc<Earlier>, result: Checked<(), Finding>) -> Option<String> {
-        let skip = result.skip().filter(|_| !old.is_seed && !old.is_deleted_in(&self.harness.build)).cloned();
+        let skip = result.skip().filter(|_| !old.is_seed && !old.is_deleted_in(&self.session.harness.build)).cloned();
         let decided = (skip.is_none() && !old.is_seed).then(|| old.saved.id.clone());
-        self.findings.set_undecided(old, skip);
+        self.session.findings.set_undecided(old, skip);
         // Two old findings may have merged.
-        let is_news = |now: &Finding| self.findings.get(&now.violation).is_none_or(|known| now.rank() < known.rank());
+        let is_news =
+            |now: &Finding| self.session.findings.get(&now.violation).is_none_or(|known| now.rank() < known.rank());
         if let Some(now) = result.violation().filter(is_news) {
             self.publish_as(Arc::new(Finding { shrunk: old.saved.shrunk, ..now }), false);
         }
@@ -104,14 +114,14 @@ impl Session {
 
     /// Deletes and returns the ids that no finding has any more. A fleet may leave several records with one id.
     fn release_obsolete(&self, mut ids: Vec<String>) -> Vec<String> {
-        let (confirmed, undecided) = (self.findings(), self.findings.undecided());
+        let (confirmed, undecided) = (self.session.findings(), self.session.findings.undecided());
         ids.retain(|id| confirmed.iter().all(|it| it.id != *id) && undecided.iter().all(|(it, _)| it.saved.id != *id));
-        ids.iter().for_each(|id| self.release_finding(id));
+        ids.iter().for_each(|id| self.session.archive.release_finding(id));
         ids
     }
 
     fn replay_one(&self, oracles: &mut OracleSet, old: &Earlier) -> Checked<(), Finding> {
-        let (harness, saved) = (&self.harness, &old.saved);
+        let (harness, saved) = (&self.session.harness, &old.saved);
         let live = old
             .finding
             .as_ref()
@@ -138,7 +148,7 @@ impl Session {
         match reads::with_last_miss(|| saved.replay(harness, oracles, &adapted, confirm)) {
             (Checked::Violated(now), _) if !saved.is_lowered_by(&now) => Checked::Violated(now),
             (_, Some(missing)) => {
-                self.keep_unconfirmed();
+                self.session.archive.keep_unconfirmed();
                 Checked::Skipped(Skip::new(NOT_REPLAYED, missing.to_string(), ""))
             }
             (result, None) => result,
@@ -151,7 +161,7 @@ impl Session {
         let mut all =
             Vec::from_iter(violations.iter().copied().filter(|violation| violation.oracle == old.violation.oracle));
         all.sort_by_key(|it| {
-            (expression(&self.harness, it) != was, it.cause.describe() != old.violation.cause.describe())
+            (expression(&self.session.harness, it) != was, it.cause.describe() != old.violation.cause.describe())
         });
         all
     }

@@ -1,8 +1,10 @@
 //! Tries the findings of an invented world again in the project's own worlds, whose findings are shown first.
 
-use crate::session::{model::Session, sessions::Sessions};
+use crate::session::{model::Session, sessions::Sessions, triage::Triage};
 use bellwether_evm::evm::TEST_ADDRESS;
-use bellwether_finding::{self as finding, Finding};
+use bellwether_finding::{
+    Finding, {self as finding},
+};
 use bellwether_fork::{
     budget::{QUICK_BLOCKS, within},
     panics::Activity,
@@ -13,10 +15,7 @@ use bellwether_world::{
     input::{Adaptation, FunctionKind, Sequence},
     world::World,
 };
-use std::{
-    ops::ControlFlow,
-    sync::{Arc, Weak},
-};
+use std::{ops::ControlFlow, sync::Arc};
 
 /// The most accounts of a real world that are tried in the deployer's place. Heuristic.
 const MAX_DEPLOYERS: usize = 6;
@@ -35,7 +34,7 @@ pub fn link_worlds(sessions: &Sessions) -> Vec<Arc<Session>> {
             |it: &&Arc<Session>| it.harness.has_fixed_setup() && Arc::ptr_eq(&it.harness.build, &session.harness.build);
         let mut real = Vec::from_iter(same.map(|(_, it)| it).filter(is_real));
         real.sort_by_key(|it| it.harness.source());
-        *session.real_worlds.lock() = real.iter().copied().map(Arc::downgrade).collect();
+        *session.links.real_worlds.lock() = real.iter().copied().map(Arc::downgrade).collect();
         if real.iter().any(|it| it.executions() == 0) {
             linked.push(session.clone());
         }
@@ -47,21 +46,19 @@ pub fn link_worlds(sessions: &Sessions) -> Vec<Arc<Session>> {
 pub fn retry_in_real_worlds(sessions: &[Arc<Session>]) {
     for session in sessions {
         // A slow replay is left to the fuzzers of the real world.
-        let retry = || session.findings().iter().for_each(|finding| session.retry(&[finding]));
+        let retry = || session.findings().iter().for_each(|finding| Triage::of(session).retry(&[finding]));
         let _ = within(QUICK_BLOCKS, || session.contain(Activity::Replaying, retry));
     }
 }
 
-impl Session {
-    /// The contract's sessions in the project's own worlds, the most real first.
-    pub(in crate::session) fn real_worlds(&self) -> Vec<Arc<Self>> {
-        self.real_worlds.lock().iter().filter_map(Weak::upgrade).collect()
-    }
-
+impl Triage<'_> {
     /// Reports a finding in the most real world in which one of its `forms` reproduces.
     pub(in crate::session) fn retry(&self, forms: &[&Finding]) {
-        for real in self.real_worlds() {
-            if forms.iter().any(|form| real.findings.reports(&form.violation, form.most) || real.adopt(form)) {
+        for real in self.session.links.real_worlds() {
+            if forms
+                .iter()
+                .any(|form| real.findings.reports(&form.violation, form.most) || Triage::of(&real).adopt(form))
+            {
                 break;
             }
         }
@@ -69,7 +66,7 @@ impl Session {
 
     /// Makes another world's calls after this world's setup. Returns whether that gives a new finding.
     pub(super) fn adopt(&self, invented: &Finding) -> bool {
-        let (harness, violation, from) = (&self.harness, invented.violation, &invented.harness.calls);
+        let (harness, violation, from) = (&self.session.harness, invented.violation, &invented.harness.calls);
         let adaptation = Adaptation::between(from, &harness.calls);
         let calls = invented
             .sequence
@@ -90,7 +87,7 @@ impl Session {
         sequences.dedup();
 
         let (mut detector, mut executor, mut checkpoints) =
-            (self.oracles(), harness.executor(), Checkpoints::default());
+            (self.session.oracles(), harness.executor(), Checkpoints::default());
         let mut runs = 0;
         let mut shows = |sequence: &Sequence| {
             let is_affordable = runs < MAX_SHRINK_RUNS;
@@ -108,7 +105,7 @@ impl Session {
                     count,
                 ) == Some(true)
         };
-        let mut oracles = self.oracles();
+        let mut oracles = self.session.oracles();
         let mut shown = sequences.into_iter().filter(|sequence| !sequence.transactions.is_empty() && shows(sequence));
         let Some(found) = shown.find_map(|it| self.describe(&mut oracles, it, violation, invented.discovery).ok())
         else {

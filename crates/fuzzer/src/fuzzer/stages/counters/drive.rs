@@ -111,6 +111,8 @@ pub(super) fn advance(
 ) -> Option<Arc<State>> {
     (!budget.is_over()).then(|| budget.spend())?;
     cx.session.count();
-    cx.run_capped(executor, &state.snapshot, call).filter(|outcome| outcome.status == Status::Success)?;
+    cx.runner
+        .run(&cx.session.harness, executor, &state.snapshot, call)
+        .filter(|outcome| outcome.status == Status::Success)?;
     Some(Arc::new(State::after(state, call.clone(), Keys::default(), executor.commit(), &cx.session.meter)))
 }

@@ -87,7 +87,7 @@ impl Measured {
         let (mut runs, mut gas_left) = (<[Distances; 3]>::default(), [U256::ZERO; 3]);
         for ((state, run), left) in self.states.iter().zip(&mut runs).zip(&mut gas_left) {
             try_call(cx, executor, state, probe, budget);
-            *left = U256::from(executor.gas_cap().saturating_sub(cx.cost.last));
+            *left = U256::from(executor.gas_cap().saturating_sub(cx.runner.cost.last));
             self.edges.insert(executor.observation().edges);
             let reads = executor.observation().reads.iter().map(|read| (read.address, read.slot));
             if budget.is_over() || !self.states[0].snapshot.differs_at(&self.state().snapshot, reads) {

@@ -2,7 +2,7 @@
 //! shares of the calls, and a slow function gets a bounded share of the work.
 
 use crate::{
-    fuzzer::{context::Context, open_checks::OpenChecks},
+    fuzzer::{context::Context, goals::open_checks::OpenChecks},
     work::TRANSACTION,
 };
 use bellwether_world::{harness::Harness, input::CallId};
@@ -60,7 +60,7 @@ impl Functions {
         let is_swarm = cx.rng.random_ratio(cx.tuning.swarm_percent, 100);
         let divisor = if is_swarm { cx.rng.random_range(2..=MAX_SWARM_DIVISOR) } else { 1 };
         let weights = self.0.iter().map(|function| {
-            let weight = function.weight(&cx.frontier.open_checks, affordable);
+            let weight = function.weight(&cx.goals.frontier.open_checks, affordable);
             // The smaller weights count only if all functions are left out.
             if cx.rng.random_ratio(1, divisor) { weight * FULL } else { weight }
         });

@@ -1,6 +1,7 @@
 //! [`InvariantTurns`] decides which invariants a walk calls in which state. They get a bounded part of the work, which they
 //! share equally. A broken state mostly stays broken, so a later check finds it too.
 
+use crate::fuzzer::goals::invariants;
 use bellwether_world::input::{CallId, CallTable};
 use std::collections::BTreeSet;
 
@@ -17,8 +18,7 @@ pub(super) struct InvariantTurns {
 
 impl InvariantTurns {
     pub(super) fn of(calls: &CallTable) -> Self {
-        let invariants = calls.rules().properties.iter().filter(|property| property.kind.holds_in_all_states());
-        let of_setup = invariants.map(|property| property.call).filter(|call| !calls.is_created(call.target));
+        let of_setup = invariants::all(calls).filter(|call| !calls.is_created(call.target));
         Self { work: of_setup.map(|call| (call, 0)).collect(), credit: 0 }
     }
 

@@ -2,7 +2,10 @@
 
 use super::{checkpoints::Start, functions::Weights, knowledge::Knowledge};
 use crate::{
-    fuzzer::{context::Context, reuse::EarlierCall},
+    fuzzer::{
+        context::Context,
+        reuse::{EarlierCall, reuse_from, scale_amount},
+    },
     work::Meter,
 };
 use bellwether_search::corpus::State;
@@ -39,7 +42,7 @@ impl Plan {
         let max_work = u64::from(calls_left) * weights.affordable;
         let mut plan = Self { calls_left, max_work, meter: Meter::start(), weights, next: None, miss: None };
         let start = if cx.rng.random_ratio(cx.tuning.miss_percent, 100)
-            && let Some(miss) = cx.frontier.pick_check(&mut cx.rng)
+            && let Some(miss) = cx.goals.frontier.pick_check(&mut cx.rng)
         {
             plan.calls_left = calls_left.div_ceil(MISS_WALK_DIVISOR);
             plan.miss = Some(miss.call);
@@ -50,7 +53,7 @@ impl Plan {
             plan.next = Some(mutated_or_same(cx, call));
             start
         } else {
-            Start::at(cx.pick_state())
+            Start::at(cx.store.pick_state(&mut cx.rng))
         };
         (with_room(cx, start), plan)
     }
@@ -79,7 +82,7 @@ impl Plan {
         let function = knowledge.functions.pick(&self.weights, &mut cx.rng);
         let mut transaction = cx.generator.transaction(&mut cx.rng, function);
         let earlier = calls.iter().rev().map(EarlierCall::without_keys).chain(EarlierCall::before(origin));
-        cx.reuse_from(earlier, &mut transaction);
+        reuse_from(cx, earlier, &mut transaction);
         if cx.rng.random_ratio(cx.tuning.seen_value_percent, 100) {
             knowledge.values.pass_one(&mut transaction, &mut cx.rng);
         }
@@ -94,7 +97,7 @@ impl Plan {
         }
         let variant = self.next.insert(call.clone());
         if cx.rng.random() {
-            cx.scale_amount(variant);
+            scale_amount(&cx.generator, &mut cx.rng, variant);
         } else {
             cx.generator.mutate_transaction(&mut cx.rng, variant);
         }
@@ -111,8 +114,8 @@ fn mutated_or_same(cx: &mut Context, mut call: Transaction) -> Transaction {
 /// The start, or an earlier state if its sequence leaves little room for more calls.
 fn with_room(cx: &mut Context, start: Start) -> Start {
     if start.origin.is_impossible {
-        Start::at(cx.roots[0].clone())
-    } else if start.depth() + cx.max_depth.div_ceil(8) > cx.max_depth {
+        Start::at(cx.store.roots[0].clone())
+    } else if start.depth() + cx.store.max_depth.div_ceil(8) > cx.store.max_depth {
         Start::at(start.origin.ancestor(cx.rng.random_range(0..=start.origin.depth / 2)))
     } else {
         start

@@ -35,7 +35,7 @@ pub(super) struct Walk<'a, 'b> {
 impl Walk<'_, '_> {
     /// Returns the calls from the origin up to one that has to run in full, or `None` at the end of the walk.
     pub(super) fn follow(mut self, plan: &mut Plan) -> Option<Vec<Transaction>> {
-        while self.has_budget() && self.origin.depth + self.calls.len() < self.cx.max_depth {
+        while self.has_budget() && self.origin.depth + self.calls.len() < self.cx.store.max_depth {
             let call = plan.next_call(self.cx, self.knowledge, self.origin, &self.calls)?;
             if let ControlFlow::Break(last) = self.step(call, plan) {
                 self.calls.push(last);
@@ -76,7 +76,8 @@ impl Walk<'_, '_> {
             plan.follow_rare_effect(self.cx, &transaction);
         }
         self.calls.push(transaction);
-        let affected = self.knowledge.invariants.all().filter(|call| self.cx.invariants.is_affected(*call, &changes));
+        let affected =
+            self.knowledge.invariants.all().filter(|call| self.cx.goals.invariants.is_affected(*call, &changes));
         self.unchecked.extend(affected);
         self.check_invariants()
     }
@@ -86,8 +87,8 @@ impl Walk<'_, '_> {
             && self.has_budget()
         {
             self.unchecked.remove(&invariant);
-            let Context { invariants, session, generator, rng, tuning, .. } = self.cx;
-            if invariants.is_skipped(invariant, session, rng) {
+            let Context { goals, session, generator, rng, tuning, .. } = self.cx;
+            if goals.invariants.is_skipped(invariant, session, rng) {
                 self.knowledge.invariants.skip(invariant);
                 continue;
             }
@@ -95,16 +96,17 @@ impl Walk<'_, '_> {
             session.harness.calls.restrict(&mut transaction);
             let is_measured = rng.random_ratio(tuning.measured_percent, 100);
             self.call(&PlannedCall { transaction, is_measured })?;
-            self.cx.invariants.learn_fast(invariant, &self.run);
+            self.cx.goals.invariants.learn_fast(invariant, &self.run);
         }
         ControlFlow::Continue(())
     }
 
     /// Runs a call and counts it. Breaks if it has to run in full.
     fn call(&mut self, PlannedCall { transaction, is_measured }: &PlannedCall) -> ControlFlow<Transaction, Outcome> {
-        let Context { session, cost, .. } = self.cx;
+        let session = &self.cx.session;
+        let cost = &mut self.cx.runner.cost;
         let function = transaction.call;
-        let context = spread(u64::from(function.target.0) << 32 | u64::from(function.function.0));
+        let context = spread(function.number());
         let detail = if *is_measured { FastDetail::Operands } else { FastDetail::Edges(context) };
         let call = session.harness.call(Action::Call(transaction), self.run.moment());
         let meter = Meter::start();
@@ -120,8 +122,8 @@ impl Walk<'_, '_> {
         if self.needs_full_run(transaction, &outcome, *is_measured) {
             return ControlFlow::Break(transaction.clone());
         }
-        self.cx.stale += 1;
-        self.cx.records.count(function, &outcome);
+        self.cx.progress.stale += 1;
+        self.cx.runner.records.count(function, &outcome);
         if outcome.status == Status::Success {
             self.cx.session.shared.count_success();
         }
@@ -129,11 +131,11 @@ impl Walk<'_, '_> {
     }
 
     fn needs_full_run(&mut self, transaction: &Transaction, outcome: &Outcome, is_measured: bool) -> bool {
-        let Context { session, frontier, .. } = &*self.cx;
+        let Context { session, goals, .. } = &*self.cx;
         let executor = self.run.executor();
         let is_new = if is_measured {
             session.coverage.would_grow(executor.observation())
-                || frontier.is_nearer_to_check(transaction.call, executor.observation())
+                || goals.frontier.is_nearer_to_check(transaction.call, executor.observation())
         } else {
             self.run.new_edges().iter().any(|edge| !session.coverage.has_edge(edge.program, edge.pc, edge.taken))
         };
