@@ -25,9 +25,9 @@ use crate::{
     proof::{Assumption, Counterfactual, Share, Violation},
 };
 use alloy_primitives::{Address, U256};
-use bellwether_evm::evm::selectors::TRANSFER;
+use bellwether_evm::evm::selectors::{APPROVE, TRANSFER};
 use bellwether_world::{
-    input::{EnvStep, FunctionKind, Origin, Transaction},
+    input::{EnvStep, FunctionKind, Origin, SetupStep, Transaction},
     world::{ACTORS, is_actor},
 };
 
@@ -231,7 +231,21 @@ impl Attack {
                     .entries()
                     .any(|(asset, to, it)| to == payer && asset.token() == Some(callee) && it.is_positive())
             });
-        spends || borrows || skims || self.pays_in_stand_in(lab)
+        spends || borrows || skims || self.is_donated_in_setup(lab) || self.pays_in_stand_in(lab)
+    }
+
+    /// Whether the fuzzer has changed a step of an inferred setup so that it gives tokens straight to the payer.
+    fn is_donated_in_setup(&self, lab: &Lab<'_>) -> bool {
+        let harness = &lab.harness;
+        if harness.has_fixed_setup() {
+            return false;
+        }
+        let changed = lab.sequence.setup.steps().iter().filter(|step| !harness.setup.steps().contains(step));
+        changed.filter_map(SetupStep::transaction).any(|call| {
+            self.payout.asset.token() == Some(callee(&harness.calls, call))
+                && harness.calls.function(call.call).selector != Some(APPROVE)
+                && call.names(self.payout.payer, &harness.calls)
+        })
     }
 
     /// Whether the attacker pays in a token that the contract chose and that is a stand-in, which has no balances.
