@@ -1,16 +1,20 @@
 //! Runs one harness under each tool, with one thread.
 
-use crate::{copy::ProjectCopy, forge::forge};
+use crate::{copy::ProjectCopy, forge::forge, process::own_time};
 use serde_json::Value;
 use std::{
     collections::BTreeSet,
     env, fs,
     io::{BufRead, BufReader},
     path::Path,
-    process::{Command, Stdio},
+    process::{Command, Output, Stdio},
     thread,
     time::Duration,
 };
+
+/// A run by CPU time ends after this many times its seconds on the clock, as it does outside Linux.
+const MAX_SLOWDOWN: u64 = 8;
+const POLL: Duration = Duration::from_millis(20);
 
 /// One harness with one seed.
 pub(crate) struct Attempt<'a> {
@@ -33,6 +37,8 @@ pub(crate) struct Run {
     pub(crate) seconds: f64,
     /// All of Bellwether's transactions.
     pub(crate) transactions: u64,
+    /// The branches of the harness that Bellwether has covered.
+    pub(crate) branches: u64,
 }
 
 impl<'a> Attempt<'a> {
@@ -45,21 +51,34 @@ impl<'a> Attempt<'a> {
 
     /// Also returns the number of tests.
     pub(crate) fn bellwether(&self, binary: &Path) -> (Run, u64) {
-        self.bellwether_without(binary, "")
+        self.read_report(&self.fuzz(binary, self.seconds).output().unwrap())
     }
 
-    /// Switches off these stages, which are separated by commas.
-    pub(crate) fn bellwether_without(&self, binary: &Path, stages: &str) -> (Run, u64) {
+    /// Interrupts the run once it has had its seconds of CPU time, without solc's. The `stages` are switched off.
+    pub(crate) fn bellwether_by_cpu_time(&self, binary: &Path, stages: &str) -> Run {
+        let mut fuzz = self.fuzz(binary, MAX_SLOWDOWN * self.seconds);
+        fuzz.env("BELLWETHER_WITHOUT_STAGES", stages).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let child = fuzz.spawn().unwrap();
+        let process = child.id();
+        let output = thread::spawn(|| child.wait_with_output().unwrap());
+        while !output.is_finished() && own_time(process) < Duration::from_secs(self.seconds) {
+            thread::sleep(POLL);
+        }
+        if !output.is_finished() {
+            Command::new("kill").args(["-INT", &process.to_string()]).status().unwrap();
+        }
+        self.read_report(&output.join().unwrap()).0
+    }
+
+    fn fuzz(&self, binary: &Path, seconds: u64) -> Command {
         let mut fuzz = Command::new(binary);
-        fuzz.env("BELLWETHER_WITHOUT_STAGES", stages);
         fuzz.current_dir(&self.copy.root).args(["fuzz", "--trust", "--workers=1", "--format=json"]).args(self.file);
-        fuzz.args([
-            "--contract",
-            self.contract,
-            &format!("--seed={}", self.seed),
-            &format!("--seconds={}", self.seconds),
-        ]);
-        let output = fuzz.args(self.config.map(|file| format!("--harness-config={file}"))).output().unwrap();
+        fuzz.args(["--contract", self.contract, &format!("--seed={}", self.seed), &format!("--seconds={seconds}")]);
+        fuzz.args(self.config.map(|file| format!("--harness-config={file}")));
+        fuzz
+    }
+
+    fn read_report(&self, output: &Output) -> (Run, u64) {
         let report: Value = serde_json::from_slice(&output.stdout)
             .unwrap_or_else(|_| panic!("bellwether wrote no report: {}", String::from_utf8_lossy(&output.stderr)));
         let contracts = report["contracts"].as_array().into_iter().flatten();
@@ -74,8 +93,12 @@ impl<'a> Attempt<'a> {
         let invariants = tests.iter().filter(|test| test["signature"].as_str().is_some_and(|it| it.ends_with("()")));
         let checks: u64 = invariants.filter_map(|test| test["runs"].as_u64()).sum();
         let transactions = report["executions"].as_u64().unwrap();
+        let branches = report["contracts"][0]["branches"]["covered"].as_u64().unwrap_or_default();
         let seconds = report["elapsed_ms"].as_f64().unwrap() / 1000.0;
-        (Run { broken, calls: transactions.saturating_sub(checks), seconds, transactions }, count.max(1) as u64)
+        (
+            Run { broken, calls: transactions.saturating_sub(checks), seconds, transactions, branches },
+            count.max(1) as u64,
+        )
     }
 
     /// forge runs one campaign for each test, so the tests share the time. Only invariants that hold count for its speed.
