@@ -4,8 +4,12 @@ use crate::support::{campaign::fuzz_contracts, report::report, running::Running,
 
 /// The lines of the assertions that fail in a contract.
 fn failing_lines(files: &str, contract: &str) -> Vec<u32> {
+    failing_lines_within(files, contract, 3_000)
+}
+
+fn failing_lines_within(files: &str, contract: &str, executions: u64) -> Vec<u32> {
     let mut sandbox = Sandbox::new(files);
-    let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 3_000, &[contract]);
+    let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, executions, &[contract]);
     ended.findings.iter().filter(|it| it.violation.oracle == "assertion").map(|it| it.lines.line).collect()
 }
 
@@ -22,6 +26,30 @@ fn a_hard_coded_address_sends_calls_in_the_world_of_a_test() {
             function setUp() public { gate = new Gate(); Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).store(address(gate), 0, bytes32(uint(1))); }
             function test_nothing() public {} }";
     assert_eq!(failing_lines(files, "Gate"), [4]);
+}
+
+#[test]
+fn new_accounts_get_tokens_in_the_world_of_a_test() {
+    let files = "//- foundry.toml\n//- src/Gate.sol\npragma solidity ^0.8.20;
+        contract Gate { bytes32 seal; Token token; uint256 count; mapping(address => bool) hasJoined;
+            function join() external { require(seal == sha256('x') && !hasJoined[msg.sender]); hasJoined[msg.sender] = true;
+                token.transferFrom(msg.sender, address(this), 5); assert(++count < 30); }
+            constructor(Token token_) { token = token_; } }
+        contract Token { mapping(address => uint256) public balanceOf; mapping(address => mapping(address => uint256)) allowed;
+            constructor(address holder) { balanceOf[holder] = 1000; }
+            function approve(address spender, uint256 amount) external { allowed[msg.sender][spender] = amount; }
+            function transfer(address to, uint256 amount) external { balanceOf[msg.sender] -= amount; balanceOf[to] += amount; }
+            function transferFrom(address from, address to, uint256 amount) external {
+                allowed[from][msg.sender] -= amount; balanceOf[from] -= amount; balanceOf[to] += amount; } }
+        //- test/Gate.t.sol
+        import 'src/Gate.sol';
+        interface Vm { function store(address, bytes32, bytes32) external; function prank(address) external; }
+        contract GateTest { Gate gate; Token token; address user = address(bytes20(keccak256('user')));
+            function setUp() public { Vm vm = Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D);
+                token = new Token(user); gate = new Gate(token); vm.store(address(gate), 0, sha256('x'));
+                vm.prank(user); token.approve(address(gate), 1000); }
+            function test_nothing() public {} }";
+    assert_eq!(failing_lines_within(files, "Gate", 20_000), [4]);
 }
 
 #[test]

@@ -3,15 +3,20 @@
 use super::{drive::advance, limits::is_steady};
 use crate::fuzzer::{budget::TransactionBudget, context::Context};
 use alloy_primitives::{Address, U256, map::HashSet};
-use bellwether_evm::evm::{CheckResult, Executor, SlotAccess, crowd};
+use bellwether_evm::evm::{
+    CheckResult, Executor, SlotAccess, Snapshot, crowd,
+    selectors::{APPROVE, TRANSFER},
+};
 use bellwether_search::{corpus::State, search::KeepState};
-use bellwether_world::input::{EnvStep, InstanceId, Transaction};
+use bellwether_world::input::{CallId, CallTable, EnvStep, InstanceId, Transaction, Value};
 use std::sync::Arc;
 
 pub(super) struct Gathering {
     state: Arc<State>,
     /// The calls with which one account joins: those of the setup that fund it, and then its own.
     round: Vec<Transaction>,
+    /// In a world whose setup cannot be repeated for another account: the transfers with which the model passes its tokens on.
+    gifts: Vec<Transaction>,
     /// The account that made them first.
     model: Address,
     /// The number of accounts that have joined.
@@ -51,8 +56,13 @@ impl Gathering {
                 && (step.sender == model || step.names(model, calls))
         };
         let funding = state.setup.steps().iter().filter_map(|step| step.transaction()).filter(|it| is_funding(it));
-        let round = funding.cloned().chain([call]).collect();
-        let gathering = Self { state: once, round, model, size: 0, probes, counts, edges: HashSet::default() };
+        let mut round = Vec::from_iter(funding.cloned());
+        let mut gifts = Vec::new();
+        if round.is_empty() {
+            (gifts, round) = payments(calls, &call, &state.snapshot, &once.snapshot).into_iter().unzip();
+        }
+        round.push(call);
+        let gathering = Self { state: once, round, gifts, model, size: 0, probes, counts, edges: HashSet::default() };
         Some(gathering).filter(|it| !it.counts.is_empty())
     }
 
@@ -73,7 +83,8 @@ impl Gathering {
         let round = Vec::from_iter(self.round.iter().map(for_member));
         let probes = Vec::from_iter(self.probes.iter().map(for_member));
         let (join, funding) = round.split_last()?;
-        for call in funding {
+        let gifts = self.gifts.iter().map(|gift| Transaction { sender: self.model, ..for_member(gift) });
+        for call in &Vec::from_iter(gifts.chain(funding.iter().cloned())) {
             self.state = advance(cx, executor, &self.state, call, budget)?;
         }
         self.state = self.call(cx, executor, join, budget)?;
@@ -106,4 +117,29 @@ impl Gathering {
         }
         next
     }
+}
+
+/// For each token that a call has moved: a transfer of that amount to its sender, and its sender's approval of the callee.
+fn payments(
+    calls: &CallTable,
+    call: &Transaction,
+    before: &Snapshot,
+    after: &Snapshot,
+) -> Vec<(Transaction, Transaction)> {
+    let callee = calls.instance(call.call.target).address;
+    let changes = before.changes(after);
+    let mut payments = Vec::new();
+    for (target, token) in calls.deployed().filter(|(_, token)| token.address != callee) {
+        let decreases = changes.iter().filter(|(address, ..)| *address == token.address);
+        let amount = decreases.map(|(_, _, old, new)| old.saturating_sub(*new)).max().unwrap_or_default();
+        let call_of = |selector: [u8; 4], account: Address| {
+            let function = token.interface.by_selector(selector)?.id;
+            let plain = Transaction::with_nothing(CallId { target, function }, call.sender, calls);
+            Some(Transaction { arguments: vec![Value::Address(account), Value::Uint(amount, 256)], ..plain })
+        };
+        if !amount.is_zero() {
+            payments.extend(call_of(TRANSFER, call.sender).zip(call_of(APPROVE, callee)));
+        }
+    }
+    payments
 }
