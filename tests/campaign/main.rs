@@ -20,6 +20,7 @@ mod inheritance;
 mod inputs;
 mod kept_states;
 mod lookahead;
+mod open_checks;
 mod pool;
 mod real_conditions;
 mod rebase;

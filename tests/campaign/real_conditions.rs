@@ -210,7 +210,10 @@ fn a_hard_coded_sender_has_ether_unless_the_code_reads_balances() {
         )
     };
     assert!(!only_failure(&source("msg.sender != RELAY"), "", 3_000).sequence.transactions[0].value.is_zero());
-    assert_no_alarm(&source("RELAY.balance == 0"), 3_000);
+    // Anyone can force ether on it, but it starts without any.
+    for finding in failures(project(&source("RELAY.balance == 0"), ""), "C", 3_000) {
+        assert!(finding.message.contains("forceEther"), "{}", finding.message);
+    }
 }
 
 /// An ERC-4626 vault whose keeper can invest assets and set some aside. `CASH` is what `maxWithdraw` counts on.

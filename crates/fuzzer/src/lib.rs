@@ -1,10 +1,8 @@
 //! The fuzzing loop in one world: pick, mutate, run, observe, keep. A [`Session`] fuzzes one contract of one build, and
 //! [`verdict`] says what it has checked. Nothing here starts a thread.
 //!
-//! A [`Fuzzer`] is one worker's part of a session. In each step it replays a sequence of an earlier build (`fuzzer/stages/replay.rs`),
-//! tries deployments (`stages/deploy.rs`), runs the search within its share (`stages/search.rs`, `stages/shares.rs`), or draws another
-//! stage by weight. `execute.rs` is the one place from which a transaction is kept. While targets of the user or of a
-//! change are open, the branches that lead to one come first (`steer.rs`).
+//! A [`Fuzzer`] is one worker's part of a session. In each step, the scheduler (`fuzzer/stages/scheduler.rs`) picks a stage, which
+//! proposes transactions. `fuzzer/execute.rs` runs each, asks the goals and the feedbacks, and stores what is new.
 //!
 //! This is an inner crate of `bellwether`, with no stable API of its own.
 

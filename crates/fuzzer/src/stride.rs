@@ -23,9 +23,9 @@ impl Stride {
         Self { clocks: vec![0.0; clients], now: 0.0, quantum }
     }
 
-    /// Records that a client has no work. Its clock falls at most `lag` behind, so a long rest earns no long turn.
-    pub fn rest(&mut self, client: usize, lag: f64) {
-        self.clocks[client] = self.clocks[client].max(self.now - lag);
+    /// Records that a client has no work. Its clock does not fall behind, so a long rest earns no long turn.
+    pub fn rest(&mut self, client: usize) {
+        self.clocks[client] = self.clocks[client].max(self.now);
     }
 
     /// The bid whose clock would be earliest after a typical turn.

@@ -37,16 +37,8 @@ macro_rules! tuning {
 tuning! {
     // The stages of the loop.
 
-    /// The weight of the stage that mutates the last transaction of a corpus entry.
-    mutate_last_weight: u32 = 20;
-    /// The weight of the stage that splices and edits sequences.
-    mutate_sequence_weight: u32 = 60;
-    /// The weight of a single call from a saved state.
-    call_from_state_weight: u32 = 20;
-    /// The weight of a random walk of several calls.
-    walk_weight: u32 = 30;
-    /// The part of its share that a solver keeps while it reaches less new code than the fast loop, per mille.
-    least_earned: u64 = 100;
+    /// The percentage of random walks that are a single call from a saved state.
+    single_call_percent: u32 = 40;
     /// Mutations of the last transaction of an entry when it is picked.
     mutations_per_entry: u32 = 16;
     /// The maximum number of state-changing calls in a walk.
@@ -73,25 +65,10 @@ tuning! {
     /// Multiplies the wait of a contract that is assigned to another machine. A heuristic.
     elsewhere_rounds: u64 = 8;
 
-    // The directed search's share of all transactions.
-
-    /// The search's maximum share of the work, per mille.
-    most_search_share: u64 = 700;
-    /// The search's initial share, per mille.
-    first_search_share: u64 = 400;
-    /// The search's minimum share, per mille.
-    least_search_share: u64 = 150;
-    /// The increase of the share when an objective is reached, per mille.
-    search_share_gain: u64 = 40;
-    /// A failed attempt reduces the share by `share / search_share_loss`.
-    search_share_loss: u64 = 40;
-    /// The transactions for which the search saves up its share while it has nothing to do.
-    search_share_window: u64 = 20_000;
-    /// Transactions without new coverage before the search starts.
-    stale_after: u64 = 12;
-
     // Attempts of the search.
 
+    /// Transactions without new coverage before the search starts.
+    stale_after: u64 = 12;
     /// Rounds of one attempt, each from an input that came closer.
     attempt_rounds: usize = 3;
     /// The maximum budget of an attempt, in transactions, including its nested searches and computation.
@@ -180,8 +157,8 @@ tuning! {
 
     /// `mutations_per_entry` in a test contract.
     test_mutations_per_entry: u32 = 4;
-    /// `walk_weight` in a test contract.
-    test_walk_weight: u32 = 60;
+    /// `single_call_percent` in a test contract.
+    test_single_call_percent: u32 = 25;
     /// `max_walk` in a test contract.
     test_max_walk: u32 = 32;
     /// The sequence length from which a state is kept only for a new path, or for coming nearer to a target.
@@ -211,6 +188,10 @@ tuning! {
     seen_value_percent: u32 = 6;
     /// The percentage of drawn calls that measure the distances of open checks.
     measured_percent: u32 = 3;
+    /// Of the walks that start with a known call, the percentage that first learn the words of its inner calls. A heuristic.
+    inner_calls_percent: u32 = 25;
+    /// In a production contract, the percentage of drawn calls that repeat or vary one with an effect. A heuristic.
+    example_percent: u32 = 75;
 }
 
 impl Tuning {
@@ -220,7 +201,7 @@ impl Tuning {
     pub fn of_tests(&self) -> Self {
         Self {
             mutations_per_entry: self.test_mutations_per_entry,
-            walk_weight: self.test_walk_weight,
+            single_call_percent: self.test_single_call_percent,
             max_walk: self.test_max_walk,
             max_depth: self.test_max_depth,
             random_depth: self.test_random_depth,

@@ -123,7 +123,7 @@ impl Scheduler {
     /// Picks among the lanes in which a task `waits`.
     pub(super) fn next(&mut self, phase: Phase, waits: PerLane<bool>) -> Option<Grant> {
         for idle in (0..waits.len()).filter(|lane| !waits[*lane]) {
-            self.0.rest(idle, 0.0);
+            self.0.rest(idle);
         }
         let waiting = || Lane::ALL.into_iter().filter(|lane| waits[*lane as usize]);
         let parts: u64 = waiting().map(Lane::part_of_search).sum();

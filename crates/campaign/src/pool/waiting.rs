@@ -71,8 +71,10 @@ impl Waiting {
         let is_plain_search = matches!(lane, Lane::OpenFile | Lane::Changed | Lane::Rest);
         if is_plain_search && matches!(&task.work, Work::Fuzz(fuzzer) if !fuzzer.has_recorded_tests()) {
             let weighed = self.effort.rounds(task.session(), rounds);
-            // A contract of the open file is never held back, but may be the measure of the others.
-            rounds = if lane == Lane::OpenFile || task.lacks_minimum_search() { rounds } else { weighed };
+            // A contract of the open file or with an open check is never held back, but may be the measure of the others.
+            let has_open_check = matches!(&task.work, Work::Fuzz(fuzzer) if fuzzer.has_open_check());
+            rounds =
+                if lane == Lane::OpenFile || has_open_check || task.lacks_minimum_search() { rounds } else { weighed };
         }
         // A first slice deploys a world, so those of remote worlds would hold up the search of an edit.
         let work = if lane == Lane::Edit && task.last_work == 0 { TYPICAL_SLICE } else { task.last_work };

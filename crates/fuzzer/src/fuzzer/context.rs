@@ -14,9 +14,7 @@ use bellwether_search::{
     corpus::Shared,
     tuning::{
         Tuning,
-        overrides::{
-            search_rng, {self},
-        },
+        overrides::{self, search_rng},
     },
 };
 use bellwether_world::{

@@ -8,7 +8,6 @@ use crate::{
         failed_deployment::{FailedDeployment, FailedDeployments},
         runner::{InFlight, cost::gas_of},
         setup_variants::{has_choice, inferred_steps, lacks_initializer, setup_variant},
-        small_numbers::deploy_with_small_numbers,
     },
     session::{Triage, rejections::account_of},
     work::Meter,
@@ -67,12 +66,7 @@ fn learn_keys(generator: &mut Generator, step: &ExecutedStep<'_>) {
 }
 
 /// Tries constructor arguments until the contract is deployed.
-pub(super) fn first_deployments(cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-    try_deployments(cx, executor, budget);
-    deploy_with_small_numbers(cx, executor, budget);
-}
-
-fn try_deployments(cx: &mut Context, executor: &mut Executor, budget: &TransactionBudget<'_>) {
+pub(super) fn try_deployments(cx: &mut Context, executor: &mut Executor, budget: &TransactionBudget<'_>) {
     let mut failures = FailedDeployments::default();
     let attempts = if has_choice(&cx.session.harness) { MAX_DEPLOYMENTS } else { 1 };
     for attempt in 0..attempts {

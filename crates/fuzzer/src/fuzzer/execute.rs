@@ -90,8 +90,8 @@ impl Context {
         };
 
         // Ask the goals and the feedbacks.
-        let is_nearer = self.goals.observe(&facts);
-        let is_new = self.feedbacks.observe(&facts, &mut self.generator);
+        let is_nearer = self.goals.observe(&facts, &mut self.progress);
+        let is_new = self.feedbacks.observe(&facts, &mut self.generator, &mut self.progress);
         self.progress.count_call(facts.novelty.covers_more);
         publish(&facts, self.goals.puts_check_first);
 
@@ -123,8 +123,8 @@ impl Context {
 
         let clock = self.progress.clock;
         let call = JudgedCall { session, executor, state, transaction, outcome: &outcome, effort, clock };
-        let violations = self.judge.judge(call, &mut self.runner);
-        self.goals.add_violations(session, transaction.call, &violations, executor);
+        let violations = self.judge.judge(call, &mut self.runner, &mut self.progress);
+        self.goals.add_violations(session, transaction.call, &violations, executor, &mut self.progress);
         if outcome.status == Status::Success && executor.observation().may_depend_on_isolation {
             check_with_isolation(session, &mut self.runner.records, &state.snapshot, transaction);
         }

@@ -1,7 +1,12 @@
-//! Deploys the main instance with small constructor arguments, so that short sequences reach its caps, deadlines and
-//! limits.
+//! The first deployments of a fuzzer. The last of them has small constructor arguments, so that short sequences reach the contract's
+//! caps, deadlines and limits.
 
-use crate::fuzzer::{budget::TransactionBudget, context::Context, deployments, deployments::keep_root};
+use crate::fuzzer::{
+    budget::TransactionBudget,
+    context::Context,
+    deployments,
+    deployments::{keep_root, try_deployments},
+};
 use alloy_primitives::U256;
 use bellwether_evm::evm::Executor;
 use bellwether_search::corpus::State;
@@ -13,9 +18,15 @@ const MAX_SMALL: u64 = 3;
 /// The budget, in setup steps. Heuristic.
 const MAX_STEPS: usize = 128;
 
+/// Tries constructor arguments until the contract is deployed, and then small ones.
+pub(super) fn first_deployments(cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+    try_deployments(cx, executor, budget);
+    deploy_with_small_numbers(cx, executor, budget);
+}
+
 /// Adds a root in which each integer argument of the main constructor has the smallest accepted value. Zero is
 /// tried but not kept, since it often disables a feature.
-pub(super) fn deploy_with_small_numbers(cx: &mut Context, executor: &mut Executor, budget: &TransactionBudget<'_>) {
+fn deploy_with_small_numbers(cx: &mut Context, executor: &mut Executor, budget: &TransactionBudget<'_>) {
     let harness = cx.session.harness.clone();
     let Some(first) = cx.store.roots.first().filter(|_| !harness.has_fixed_setup()).cloned() else { return };
     let Some(at) = first.setup.steps().iter().position(deploys_main) else { return };

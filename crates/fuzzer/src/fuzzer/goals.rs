@@ -9,7 +9,10 @@ pub(super) mod open_checks;
 mod target_calls;
 mod target_distance;
 
-use super::facts::{Facts, Feedback};
+use super::{
+    facts::{Facts, Feedback},
+    progress::{Gain, Progress},
+};
 use crate::session::Session;
 use alloy_primitives::{U256, map::HashSet};
 use bellwether_evm::evm::Executor;
@@ -73,25 +76,33 @@ impl Goals {
         function: CallId,
         violations: &[Violation],
         executor: &Executor,
+        progress: &mut Progress,
     ) {
         for &violation in violations {
             if traits(violation.oracle).fails_tests() {
                 self.invariants.record_violation(function, violation);
-                self.frontier.open_checks.add_failure(function, executor.observation());
+                if self.frontier.open_checks.add_failure(function, executor.observation()) {
+                    progress.add(Gain::Failure);
+                }
             }
             if is_stated(violation.oracle) {
                 self.frontier.keep_open(session, violation, executor.observation());
                 if session.findings.settles(&violation) {
                     self.evaluations.close_broken(executor);
+                    self.frontier.close_check((violation.place.source, violation.place.span));
                 }
             }
         }
     }
 
     /// Measures a transaction. Returns whether it came closer to an open branch than all before it.
-    pub(super) fn observe(&mut self, facts: &Facts<'_>) -> bool {
+    pub(super) fn observe(&mut self, facts: &Facts<'_>, progress: &mut Progress) -> bool {
         self.target_calls.observe(facts);
         self.frontier.observe(facts);
+        // A trace may have come nearer too, since the last transaction.
+        if self.frontier.take_urgent_gain() {
+            progress.add(Gain::Nearer);
+        }
         self.evaluations.observe(facts, &self.frontier.passed_checks);
 
         let coverage = &facts.session.coverage;

@@ -7,7 +7,11 @@ pub(super) mod isolation;
 mod sampling;
 
 use crate::{
-    fuzzer::{effort::Effort, runner::CallRunner},
+    fuzzer::{
+        effort::Effort,
+        progress::{Gain, Progress},
+        runner::CallRunner,
+    },
     session::{
         Session, Triage,
         call_records::CallRecords,
@@ -71,7 +75,12 @@ impl Judge {
     }
 
     /// The violations of a call. Each has been through triage, or waits for it. The `runner` gets their records and their cost.
-    pub(super) fn judge(&mut self, call: JudgedCall<'_>, runner: &mut CallRunner) -> Vec<Violation> {
+    pub(super) fn judge(
+        &mut self,
+        call: JudgedCall<'_>,
+        runner: &mut CallRunner,
+        progress: &mut Progress,
+    ) -> Vec<Violation> {
         let JudgedCall { session, executor, state, transaction, outcome, effort, clock } = call;
         let is_sampled = self.oracles.samples() && !session.role.is_support();
         let group = is_sampled.then(|| SampleGroup::of(transaction, executor, outcome)).flatten();
@@ -102,7 +111,7 @@ impl Judge {
                 let id = || finding_id(harness, &violation);
                 runner.records.record_violation(transaction.call, violation, executor.observation(), id);
             }
-            let runs = self.triage(call, violation, group, &mut runner.records);
+            let runs = self.triage(call, violation, group, &mut runner.records, progress);
             if is_stated(violation.oracle) {
                 runner.records.record_failing_run(transaction.call, violation, || state.sequence_with(transaction));
             }
@@ -124,6 +133,7 @@ impl Judge {
         violation: Violation,
         group: Option<SampleGroup>,
         records: &mut CallRecords,
+        progress: &mut Progress,
     ) -> u64 {
         let JudgedCall { session, executor, state, transaction, effort, .. } = judged;
         let call = transaction.call;
@@ -170,6 +180,7 @@ impl Judge {
 
         if is_new {
             session.refresh();
+            progress.add(Gain::Failure);
         } else if let Some(missing) = missing {
             records.record_missing(call, missing);
         } else if let Err(Unproven::Rejected(rejection)) = result {

@@ -30,6 +30,8 @@ const MINIMUM_PER_FUNCTION: u64 = 200;
 const MAX_MINIMUM_WORK: u64 = SECOND;
 /// A contract with a function that has not succeeded backs off this many times more slowly. Heuristic.
 const PATIENCE_WITH_FAILURES: u64 = 4;
+/// A production contract with an open check gets this many times the work of one without. Heuristic.
+const UNCHECKED_ROUNDS: u64 = 4;
 /// The world of a project's tests gets this many times the work of the inferred one. Heuristic.
 const GUESS_ROUNDS: u64 = 3;
 
@@ -161,7 +163,14 @@ impl Fuzzer {
         let test_rounds = if has_verdicts { session.role.tests_per_product() } else { 1 };
         let is_guess = !session.harness.has_fixed_setup() && session.role.has_other_world();
         let guess_rounds = if is_guess { GUESS_ROUNDS } else { 1 };
-        guess_rounds * test_rounds * rounds.min(most_rounds.max(1))
+        let is_unchecked = session.harness.kind() == HarnessKind::Contract && !self.has_open_check();
+        let check_rounds = if is_unchecked { UNCHECKED_ROUNDS } else { 1 };
+        check_rounds * guess_rounds * test_rounds * rounds.min(most_rounds.max(1))
+    }
+
+    /// Whether its contract has an assertion or an annotation that has not failed.
+    pub fn has_open_check(&self) -> bool {
+        self.cx.goals.frontier.has_open_check()
     }
 
     /// Whether it has yet to get the search that goes before any further search of fuzz tests, wrappers and mocks.

@@ -9,9 +9,7 @@ use crate::{
     session::{Session, call_records::CallRecords},
 };
 use bellwether_evm::evm::{Executor, Outcome, Snapshot};
-use bellwether_fork::fork::reads::{
-    OnMiss, {self},
-};
+use bellwether_fork::fork::reads::{self, OnMiss};
 use bellwether_search::corpus::State;
 use bellwether_world::{
     harness::{Action, Harness, HarnessKind},

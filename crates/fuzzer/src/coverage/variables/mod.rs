@@ -119,6 +119,14 @@ pub(crate) fn checked_functions(harness: &Harness) -> Vec<CallId> {
     own.filter(|call| entries.contains(&harness.calls.function(*call).selector)).collect()
 }
 
+/// The assertions of a contract, and its annotations that state a condition.
+pub(crate) fn own_checks(harness: &Harness) -> Vec<SourceRange> {
+    let checked = CheckedVariables::of(harness);
+    let annotations = checked.of_annotations.keys().filter_map(|id| harness.programs.annotations().all.get(id));
+    let conditions = annotations.filter(|annotation| annotation.written.kind.condition().is_some());
+    conditions.map(|annotation| annotation.range()).chain(checked.assertions()).collect()
+}
+
 impl CheckedVariables {
     pub(crate) fn of(harness: &Harness) -> Arc<Self> {
         let key = ("checked variables", harness.contract, harness.kind() == HarnessKind::Test);

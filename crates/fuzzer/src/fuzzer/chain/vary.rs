@@ -136,7 +136,7 @@ impl Chain<'_, '_> {
     }
 
     /// The present values of the places that recent steps wrote, and of the slots that the last run read.
-    fn stored_words(&self) -> Vec<U256> {
+    pub(crate) fn stored_words(&self) -> Vec<U256> {
         let snapshot = &self.state.snapshot;
         let steps = self.state.last_step.iter().flat_map(|last| last.history()).take(RECENT_STEPS);
         let read = self

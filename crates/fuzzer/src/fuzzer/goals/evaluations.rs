@@ -2,7 +2,7 @@
 //! A rule such as `claimed <= total` is nearest to failing while both are zero, so its distance does not lead to a bug.
 //! A new combination of the functions that wrote its variables may.
 
-use crate::fuzzer::{facts::Facts, runner::cost::USUAL_GAS};
+use crate::fuzzer::{facts::Facts, feedbacks::fullest_calls::empty_arguments, runner::cost::USUAL_GAS};
 use alloy_primitives::map::HashSet;
 use bellwether_evm::evm::{CheckResult, Edge, Executor};
 use bellwether_search::corpus::State;
@@ -40,7 +40,7 @@ pub(crate) struct Evaluation {
     pub(crate) reads: Vec<Place>,
     /// The number of distinct functions whose writes it read.
     writers: usize,
-    /// Its calls, with extra ones for oddities, long waits and much gas. A wait may end a phase for good, or lengthen each later loop.
+    /// Its calls, with extra ones for oddities, empty arguments, long waits and much gas. A wait may end a phase for good, or lengthen each later loop.
     cost: usize,
 }
 
@@ -159,6 +159,7 @@ impl Evaluation {
             facts.state.snapshot.moment().timestamp.saturating_sub(facts.state.ancestor(0).snapshot.moment().timestamp);
         let cost = facts.state.depth
             + 4 * facts.state.oddities
+            + 2 * empty_arguments(facts.transaction).count()
             + (waited / 86_400 + 1).ilog2() as usize
             + (facts.outcome.gas / USUAL_GAS).min(1_024) as usize;
         Self { state: facts.state.clone(), call: facts.transaction.clone(), reads, writers, cost }
@@ -192,7 +193,7 @@ fn writers<'a>(facts: &'a Facts<'_>) -> Vec<&'a KnownCall> {
 
 fn kind_of(facts: &Facts<'_>, writers: &[&KnownCall]) -> u64 {
     let mut hasher = DefaultHasher::new();
-    (facts.novelty.edges, facts.novelty.has_written).hash(&mut hasher);
+    (facts.novelty.edges, facts.novelty.has_written, empty_arguments(facts.transaction).count()).hash(&mut hasher);
     for writer in writers.iter().take(LAST_WRITERS) {
         // The position of the read tells the sender's entry from the recipient's.
         let read = facts

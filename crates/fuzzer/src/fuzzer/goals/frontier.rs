@@ -2,7 +2,7 @@
 //! condition has its own distance: the edges before a branch show at which part `a && b` stopped.
 
 use crate::{
-    coverage::variables::checked_functions,
+    coverage::variables::{checked_functions, own_checks},
     fuzzer::{
         facts::{Facts, Feedback},
         feedbacks::examples::Examples,
@@ -24,6 +24,7 @@ use bellwether_search::{
     corpus::{Objective, State},
     search::TargetDistance,
 };
+use bellwether_source::compile::SourceRange;
 use bellwether_world::{
     input::{CallId, PropertyKind, Transaction},
     world::repair::{Distance, Goal, Path, Place, Variable},
@@ -43,11 +44,9 @@ const MAX_COMBINATIONS: usize = 256;
 /// longest sequence then keeps no states.
 const LEAST_GAIN: usize = 6;
 
-/// How much likelier a check, or a branch before an open target, is picked than a branch on which as much was spent. Heuristic.
-const URGENT_WEIGHT: u64 = 32;
-/// The same for a branch of a function that a check depends on.
+/// How much likelier a branch is picked if a check depends on its function. Heuristic.
 const SLICE_WEIGHT: u64 = 4;
-/// Checks get half of all picks on top, unless each has been charged this much. Heuristic.
+/// An urgent aim that has been charged this much is searched like any other branch. Heuristic.
 const HOPELESS: u64 = 1 << 18;
 /// The work after which a miss is half as likely to be picked, in transactions. Heuristic.
 const FRESH: u64 = 64;
@@ -64,6 +63,16 @@ pub(crate) enum Aim {
     Flag(Variable),
     /// The first change of a variable by a function that has so far left it as it was, as a transfer of zero does.
     Change(CallId, Variable),
+}
+
+/// The aims that a step may pick.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Wanted {
+    /// The checks that the last edit has added or changed.
+    NewChecks,
+    /// Checks, the parts of their conditions, and the branches before a target.
+    Urgent,
+    Others,
 }
 
 /// A call that missed an aim, with its state.
@@ -96,6 +105,8 @@ pub(crate) struct Front {
     /// Whether reaching the aim breaks an assertion, a property or an annotation, or sets a flag that another aim needs.
     is_check: bool,
     is_assertion: bool,
+    /// The open check whose condition has this branch, as in the antecedent of `a && b ==> c`.
+    part_of: Option<SourceRange>,
     /// Whether it is a check that the last edit has added or changed, or a flag.
     is_new_check: bool,
     leads_to_target: bool,
@@ -126,6 +137,10 @@ pub(crate) struct Frontier {
     /// The functions that may evaluate a check, or write what it reads.
     pub(crate) checked_functions: Vec<CallId>,
     pub(crate) open_checks: OpenChecks,
+    /// The contract's assertions and annotations that have not failed.
+    open_conditions: Vec<SourceRange>,
+    /// Whether a call has come nearer to an urgent aim since this was last asked.
+    has_urgent_gain: bool,
 }
 
 impl Aim {
@@ -228,6 +243,7 @@ impl Frontier {
         Self {
             checked_functions: checked_functions(&session.harness),
             open_checks: OpenChecks::of(session),
+            open_conditions: own_checks(&session.harness),
             ..Self::default()
         }
     }
@@ -246,12 +262,40 @@ impl Frontier {
         front.latest = Some(front.latest.map_or(distance.absolute, |latest| latest.min(distance.absolute)));
         let miss =
             |part| Miss { state: state.clone(), call: call.clone(), path: path(), distance: distance.absolute, part };
+        let gains = front.gains;
         front.add(part, distance.absolute, state.rank(), miss);
         if front.is_check
             && let Some(relative) = distance.relative()
         {
             front.add(!part, relative, state.rank(), miss);
         }
+        self.has_urgent_gain |= front.gains > gains && front.is_urgent();
+    }
+
+    /// Whether a call has come nearer to a check or a target since this was last asked.
+    pub(super) fn take_urgent_gain(&mut self) -> bool {
+        std::mem::take(&mut self.has_urgent_gain)
+    }
+
+    /// Whether the contract has an assertion or an annotation that has not failed.
+    pub(crate) fn has_open_check(&self) -> bool {
+        !self.open_conditions.is_empty()
+    }
+
+    /// Ends the search of the check that has failed at this place.
+    pub(super) fn close_check(&mut self, (source, span): SourceRange) {
+        let has_failed = |check: &SourceRange| check.0 == source && (check.1.contains(span) || span.contains(check.1));
+        self.open_conditions.retain(|check| !has_failed(check));
+        for front in &mut self.fronts {
+            front.part_of.take_if(|check| has_failed(check));
+        }
+    }
+
+    /// The open check whose condition has the branch of an aim.
+    fn check_around(&self, session: &Session, aim: Aim) -> Option<SourceRange> {
+        let Aim::Edge(edge) = aim else { return None };
+        let (source, span) = session.harness.programs.get(edge.program).range(edge.pc)?;
+        self.open_conditions.iter().copied().find(|check| check.0 == source && check.1.contains(span))
     }
 
     /// Aims at the writes that the last step before a state left idle, unless its function has changed those variables.
@@ -301,7 +345,8 @@ impl Frontier {
             return self.fronts.get_mut(*index);
         }
         let is_check = aim.is_check(session);
-        if !is_check && self.fronts.len() >= MAX_BRANCHES {
+        let part_of = self.check_around(session, aim);
+        if !is_check && part_of.is_none() && self.fronts.len() >= MAX_BRANCHES {
             return None;
         }
         self.indices.insert(aim, self.fronts.len());
@@ -310,7 +355,8 @@ impl Frontier {
             aim,
             is_check,
             is_assertion: is_check && aim.is_assertion(session),
-            is_new_check: is_check && aim.is_in_new_check(session),
+            part_of,
+            is_new_check: (is_check || part_of.is_some()) && aim.is_in_new_check(session),
             leads_to_target: aim.leads_to_target(session),
             nearest,
             others,
@@ -336,19 +382,13 @@ impl Frontier {
         leading.filter_map(|front| Some(front.nearest.first()?.miss.call.call))
     }
 
-    /// The most work that a check has had since it came nearer. `None` if no check has a distance.
-    pub(crate) fn longest_stall(&self) -> Option<u64> {
-        self.fronts.iter().filter(|front| front.is_check).map(|front| front.spent).max()
-    }
-
-    /// Whether it has a check, or a branch that leads to a target.
-    pub(crate) fn has_urgent_aim(&self) -> bool {
-        self.fronts.iter().any(Front::is_urgent)
+    pub(crate) fn has_aim(&self, wanted: Wanted) -> bool {
+        self.fronts.iter().any(|front| front.is_among(wanted))
     }
 
     /// Whether a call has evaluated a new check, and its search is not hopeless.
     pub(crate) fn has_way_to_new_check(&self) -> bool {
-        self.fronts.iter().any(|front| front.is_new_check && front.spent < HOPELESS && !front.nearest.is_empty())
+        self.has_aim(Wanted::NewChecks)
     }
 
     /// An open aim and a miss to start from. The more work was spent on one since it came nearer, the less likely it is.
@@ -356,20 +396,15 @@ impl Frontier {
         &mut self,
         session: &Session,
         examples: &Examples,
-        only_new_checks: bool,
+        wanted: Wanted,
         rng: &mut impl Rng,
     ) -> Option<(Aim, Miss)> {
         self.drop_reached(session, examples);
         let weight = |spent: u64| (1 << 36) / (FRESH + spent);
-        let wants_urgent =
-            rng.random::<bool>() && self.fronts.iter().any(|front| front.is_urgent() && front.spent < HOPELESS);
         let share = |front: &Front| {
-            if front.nearest.is_empty() || wants_urgent && !front.is_urgent() || only_new_checks && !front.is_new_check
-            {
+            if !front.is_among(wanted) {
                 0
-            } else if front.is_urgent() {
-                URGENT_WEIGHT
-            } else if self.checked_functions.contains(&front.nearest[0].miss.call.call) {
+            } else if front.is_urgent() || self.checked_functions.contains(&front.nearest[0].miss.call.call) {
                 SLICE_WEIGHT
             } else {
                 1
@@ -420,7 +455,7 @@ impl Frontier {
             Aim::Edge(edge) => match distance_to_target(session, Objective::Edge(edge)) {
                 TargetDistance::Zero => 1,
                 TargetDistance::Blocks(blocks) if blocks < u32::MAX => 2,
-                _ if front.is_check || is_in_own_code(session, edge) => 4,
+                _ if front.is_urgent() || is_in_own_code(session, edge) => 4,
                 _ => 16,
             },
         };
@@ -477,7 +512,17 @@ fn is_in_own_code(session: &Session, edge: Edge) -> bool {
 
 impl Front {
     fn is_urgent(&self) -> bool {
-        self.is_check || self.leads_to_target
+        self.is_check || self.part_of.is_some() || self.leads_to_target
+    }
+
+    fn is_among(&self, wanted: Wanted) -> bool {
+        let is_promising = self.spent < HOPELESS;
+        let is_wanted = match wanted {
+            Wanted::NewChecks => self.is_new_check && is_promising,
+            Wanted::Urgent => self.is_urgent() && is_promising,
+            Wanted::Others => !self.is_urgent() || !is_promising,
+        };
+        is_wanted && !self.nearest.is_empty()
     }
 
     /// Whether a miss of a check would be kept as the nearest of its part.

@@ -41,9 +41,9 @@ impl OpenChecks {
         self.failing_edges.contains(&edge) && self.is_open(function)
     }
 
-    /// Learns from the first run in which a function failed an assertion.
-    pub(crate) fn add_failure(&mut self, function: CallId, observation: &Observation) {
-        let Ok(index) = self.functions.binary_search(&function) else { return };
+    /// Learns from the first run in which a function failed an assertion. Returns whether this is that run.
+    pub(crate) fn add_failure(&mut self, function: CallId, observation: &Observation) -> bool {
+        let Ok(index) = self.functions.binary_search(&function) else { return false };
         self.functions.remove(index);
         let last_branches = observation.branches.iter().rev().filter(|branch| branch.in_source);
         for edge in last_branches.take(DECIDING_BRANCHES).map(Edge::of) {
@@ -51,6 +51,7 @@ impl OpenChecks {
                 self.failing_edges.push(edge);
             }
         }
+        true
     }
 
     /// Learns that a passing run took this edge.

@@ -4,9 +4,7 @@
 use crate::session::{Session, call_records::CallRecords};
 use bellwether_evm::evm::Snapshot;
 use bellwether_fork::fork::reads;
-use bellwether_oracle::oracle::{
-    OracleSet, {self},
-};
+use bellwether_oracle::oracle::{self, OracleSet};
 use bellwether_world::{harness::Action, input::Transaction};
 
 /// Records whether a test that has just passed on `state` fails with isolation.

@@ -1,7 +1,7 @@
 //! Follows up the [`Leads`](crate::fuzzer::feedbacks::leads::Leads) of the last step as an attacker would: with a callback, with
 //! another account's deposit, or with little gas.
 
-use super::{answer::answer, low_gas::limit_gas, pay_in::pay_in, shares::Claim, stage::Stage};
+use super::{answer::answer, low_gas::limit_gas, pay_in::pay_in, scheduler::Claim, stage::Stage};
 use crate::fuzzer::{budget::TransactionBudget, context::Context};
 use bellwether_evm::evm::Executor;
 

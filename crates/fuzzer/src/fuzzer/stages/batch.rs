@@ -1,11 +1,6 @@
 //! Looks for calls that leave a word in transient storage, and makes further calls in the same transaction.
 
-use super::{
-    shares::{
-        Claim, {self},
-    },
-    stage::Stage,
-};
+use super::{goal_kind::GoalKind, scheduler::Claim, stage::Stage};
 use crate::fuzzer::{budget::TransactionBudget, context::Context, reuse::reuse_arguments};
 use bellwether_evm::evm::Executor;
 use bellwether_search::search::KeepState;
@@ -15,13 +10,9 @@ use revm::bytecode::opcode;
 
 /// The calls that are tried after one that leaves a word. Heuristic.
 const FOLLOWERS: usize = 8;
-/// The calls in a row that leave nothing, after which the stage gets half its share. Heuristic.
-const PATIENCE: u64 = 64;
 
 pub(super) struct Batch {
     is_on: bool,
-    /// The calls since one left a word.
-    fruitless: u64,
 }
 
 impl Batch {
@@ -30,16 +21,10 @@ impl Batch {
         let has_transient_storage =
             harness.code().iter().any(|id| harness.programs.get(*id).has_opcode(opcode::TSTORE));
         // The tool of a harness makes one call in each transaction.
-        Self { is_on: has_transient_storage && harness.calls.test_rules().is_none(), fruitless: 0 }
+        Self { is_on: has_transient_storage && harness.calls.test_rules().is_none() }
     }
 
-    fn try_batch(
-        &mut self,
-        cx: &mut Context,
-        executor: &mut Executor,
-        budget: &mut TransactionBudget<'_>,
-    ) -> Option<()> {
-        self.fruitless += 1;
+    fn try_batch(cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) -> Option<()> {
         let calls = cx.generator.calls.clone();
         let function = *calls.state_changing().choose(&mut cx.rng)?;
         let first = cx.feedbacks.successes.example_of(function, &mut cx.rng)?;
@@ -47,7 +32,6 @@ impl Batch {
         if !state.snapshot.has_transient_storage() {
             return None;
         }
-        self.fruitless = 0;
         for _ in 0..FOLLOWERS {
             let mut next = cx.generator.any_transaction(&mut cx.rng).filter(|_| !budget.is_spent())?;
             match cx.feedbacks.successes.example_of(next.call, &mut cx.rng) {
@@ -64,10 +48,10 @@ impl Batch {
 
 impl Stage for Batch {
     fn claim(&mut self, _: &mut Context) -> Claim {
-        Claim::Share(shares::BATCH * PATIENCE / (PATIENCE + self.fruitless)).when(self.is_on)
+        Claim::For(GoalKind::Coverage).when(self.is_on)
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        self.try_batch(cx, executor, budget);
+        Self::try_batch(cx, executor, budget);
     }
 }

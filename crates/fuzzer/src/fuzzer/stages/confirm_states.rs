@@ -1,12 +1,7 @@
 //! Runs the call behind each state that only had its code swapped. Unchanged code can still have another effect, if it
 //! depends on a code hash or on gas.
 
-use super::{
-    shares::{
-        Claim, {self},
-    },
-    stage::Stage,
-};
+use super::{goal_kind::GoalKind, scheduler::Claim, stage::Stage};
 use crate::{
     fuzzer::{budget::TransactionBudget, context::Context, deployments},
     session::priority::Priority,
@@ -25,7 +20,7 @@ pub(super) struct ConfirmStates;
 
 impl Stage for ConfirmStates {
     fn claim(&mut self, cx: &mut Context) -> Claim {
-        let claim = if is_overdue(cx) { Claim::Next } else { Claim::Share(shares::REPLAY) };
+        let claim = if is_overdue(cx) { Claim::Next } else { Claim::For(GoalKind::Replay) };
         claim.when(may_run(cx))
     }
 

@@ -6,12 +6,7 @@ mod crowd;
 mod drive;
 mod limits;
 
-use super::{
-    shares::{
-        Claim, {self},
-    },
-    stage::Stage,
-};
+use super::{goal_kind::GoalKind, scheduler::Claim, stage::Stage};
 use crate::fuzzer::{budget::TransactionBudget, context::Context, reuse::scale_amount};
 use alloy_primitives::map::HashMap;
 use bellwether_evm::evm::Executor;
@@ -29,8 +24,6 @@ use std::sync::Arc;
 
 /// The transactions before the first attempt, in which functions get their first successes. Heuristic.
 const START: u64 = 1_000;
-/// The transactions during which the stage has a larger share. Heuristic.
-const EARLY: u64 = 16_000;
 /// The most loops that aim at one limit. Heuristic: a loop may end early, or reach it in an unsuitable state.
 const MAX_DRIVES: u8 = 3;
 /// The most functions that are called between rounds. Heuristic.
@@ -98,30 +91,24 @@ impl Counters {
 
 impl Stage for Counters {
     fn claim(&mut self, cx: &mut Context) -> Claim {
-        if !self.is_on || cx.store.max_depth == 0 {
-            return Claim::None;
-        }
-        match cx.progress.clock {
-            ..START => Claim::Saving(START),
-            EARLY.. => Claim::Share(shares::LATER_COUNTERS),
-            _ if cx.session.harness.programs.annotations().all.is_empty() => Claim::Earned(shares::EARLY_COUNTERS),
-            _ => Claim::Share(shares::COUNTERS_WITH_ANNOTATIONS),
-        }
+        // A loop or a crowd goes on only while it approaches a limit.
+        let is_under_way = self.current.is_some() || self.gathering.is_some();
+        let goal =
+            if is_under_way && cx.goals.frontier.has_open_check() { GoalKind::Checks } else { GoalKind::Coverage };
+        Claim::For(goal).when(self.is_on && cx.store.max_depth > 0 && cx.progress.clock >= START)
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         if let Some(mut gathering) = self.gathering.take() {
             self.gathering = gathering.grow(cx, executor, budget).map(|()| gathering);
-            return;
-        }
-        match &mut self.current {
-            None if cx.rng.random_ratio(1, 3) => self.gathering = self.gather(cx, executor, budget),
-            None => self.current = self.plan(cx, executor, budget),
-            Some(drive) => {
-                if drive.resume(cx, executor, budget).is_break() {
-                    self.current = None;
-                }
+        } else if let Some(drive) = &mut self.current {
+            if drive.resume(cx, executor, budget).is_break() {
+                self.current = None;
             }
+        } else if cx.rng.random_ratio(1, 3) {
+            self.gathering = self.gather(cx, executor, budget);
+        } else {
+            self.current = self.plan(cx, executor, budget);
         }
     }
 }

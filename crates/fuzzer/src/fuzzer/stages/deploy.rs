@@ -1,9 +1,9 @@
 //! Deploys the world: first until a setup works, then now and then with other arguments.
 
-use super::{constructor::solve_constructor, shares::Claim, stage::Stage};
+use super::{constructor::solve_constructor, scheduler::Claim, stage::Stage};
 use crate::fuzzer::{
-    budget::TransactionBudget, context::Context, created::know_created, deployments, deployments::first_deployments,
-    setup_variants::has_choice,
+    budget::TransactionBudget, context::Context, created::know_created, deployments,
+    first_deployments::first_deployments, setup_variants::has_choice,
 };
 use bellwether_evm::evm::Executor;
 use bellwether_search::corpus::State;

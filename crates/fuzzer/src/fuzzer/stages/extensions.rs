@@ -1,12 +1,7 @@
 //! Checks a token's standard in the states that its own functions make together, such as a loan, a queue and a reserve in a vault.
 //! The sampled calls of the search cover each such function alone.
 
-use super::{
-    shares::{
-        Claim, {self},
-    },
-    stage::Stage,
-};
+use super::{goal_kind::GoalKind, scheduler::Claim, stage::Stage};
 use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context, effort::Effort, reuse::scale_amount};
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::Executor;
@@ -29,14 +24,11 @@ const START: u64 = 4_000;
 const MAX_OWN_CALLS: usize = 4;
 /// The functions of the standard that are judged after them.
 const JUDGED_CALLS: usize = 3;
-/// The steps after which the stage's share has halved.
-const PATIENCE: u64 = 128;
 
 pub(super) struct Extensions {
     /// The state-changing functions that a standard names, and the others.
     standard: Vec<CallId>,
     own: Vec<CallId>,
-    steps: u64,
 }
 
 impl Extensions {
@@ -45,7 +37,7 @@ impl Extensions {
         let applies = cx.session.harness.kind() == HarnessKind::Contract && cx.judge.oracles.checks_conformance();
         let functions = if applies { calls.of_main(calls.state_changing()) } else { &[] };
         let (standard, own) = functions.iter().partition(|call| is_named_by_standard(calls, **call));
-        Self { standard, own, steps: 0 }
+        Self { standard, own }
     }
 
     /// Makes a known call of each of some own functions. Returns how many of them changed something.
@@ -73,12 +65,10 @@ impl Extensions {
 impl Stage for Extensions {
     fn claim(&mut self, cx: &mut Context) -> Claim {
         let is_due = cx.progress.clock >= START && !self.standard.is_empty() && self.own.len() > 1;
-        Claim::Share(shares::EXTENSIONS * PATIENCE / (PATIENCE + self.steps))
-            .when(is_due && !cx.goals.puts_check_first && !cx.session.role.is_support())
+        Claim::For(GoalKind::Coverage).when(is_due && !cx.goals.puts_check_first && !cx.session.role.is_support())
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        self.steps += 1;
         let Some(example) = cx.feedbacks.examples.any(|function| self.standard.contains(&function), &mut cx.rng) else {
             return;
         };

@@ -1,7 +1,7 @@
-//! The fast loop: long random walks through the handlers of a harness, on one mutable state. A sequence runs again in full, with
+//! The fast loop: long random walks through the handlers of a harness or the functions of a contract with open checks, on one mutable state. A sequence runs again in full, with
 //! snapshots, oracles and feedbacks, only if its last call reaches new code, comes nearer to an open check, or may fail.
 
-mod checkpoints;
+mod corpus;
 mod functions;
 mod invariants;
 mod knowledge;
@@ -10,33 +10,22 @@ mod suspects;
 mod values;
 mod walk;
 
-use super::{
-    shares::{
-        Claim, {self},
-    },
-    stage::Stage,
-};
-use crate::{
-    fuzzer::{budget::TransactionBudget, context::Context, effort::Effort, runner::InFlight},
-    work::SECOND,
-};
+use super::{goal_kind::GoalKind, scheduler::Claim, stage::Stage};
+use crate::fuzzer::{budget::TransactionBudget, context::Context, effort::Effort, runner::InFlight};
 use bellwether_evm::evm::{Executor, Features};
 use bellwether_search::{corpus::State, search::KeepState};
 use bellwether_world::{harness::HarnessKind, input::Transaction};
-use checkpoints::Start;
-use functions::Functions;
+use corpus::Start;
+use functions::{Functions, walks_handlers};
 use invariants::InvariantTurns;
 use knowledge::Knowledge;
 use plan::Plan;
+use rand::RngExt;
 use std::sync::Arc;
 use walk::Walk;
 
 /// The transactions that full runs get first. Nearly each of them reaches new code. Heuristic.
 const START: u64 = 400;
-/// Its share doubles after each such amount of the fuzzer's work, up to this many times. So the solvers get an early turn in a small
-/// harness, where walks stall at once. The last share is tuned on scfuzzbench.
-const DOUBLING_WORK: u64 = SECOND / 2;
-const MAX_DOUBLINGS: u64 = 4;
 
 #[derive(Default)]
 pub(super) struct FastLoop {
@@ -48,14 +37,21 @@ impl FastLoop {
     pub(super) fn of(cx: &Context) -> Self {
         let harness = &cx.session.harness;
         let invariants = InvariantTurns::of(&harness.calls);
-        let has_handlers =
-            harness.kind() != HarnessKind::Contract && harness.has_fixed_setup() && harness.calls.has_handlers();
-        if !has_handlers || invariants.is_empty() && !harness.is_in_assertion_mode() {
+        let has_checks = if walks_handlers(harness) {
+            !invariants.is_empty() || harness.is_in_assertion_mode()
+        } else {
+            harness.kind() == HarnessKind::Contract && cx.goals.frontier.has_open_check()
+        };
+        if !has_checks {
             return Self::default();
         }
         Self {
             features: None,
-            knowledge: Knowledge { functions: Functions::of(harness), invariants, ..Knowledge::default() },
+            knowledge: Knowledge {
+                functions: Functions::of(harness, &cx.goals.frontier.checked_functions),
+                invariants,
+                ..Knowledge::default()
+            },
         }
     }
 
@@ -82,7 +78,7 @@ impl FastLoop {
         let discoveries = cx.progress.discoveries;
         let next = cx.execute(executor, &state, last.clone(), KeepState::Yes, budget).next;
         if cx.progress.discoveries > discoveries {
-            self.knowledge.checkpoints.add(cx, Start::at(state.clone()), last);
+            self.knowledge.corpus.add(cx, Start::at(state.clone()), last);
         }
         Some(next.unwrap_or(state))
     }
@@ -90,16 +86,27 @@ impl FastLoop {
 
 impl Stage for FastLoop {
     fn claim(&mut self, cx: &mut Context) -> Claim {
-        self.knowledge.checkpoints.follow_evictions(cx.store.corpus.evictions);
+        self.knowledge.corpus.follow_evictions(cx.store.corpus.evictions);
         let has_world = cx.store.roots.first().is_some_and(|root| !root.snapshot.has_forks());
-        let doublings = (cx.judge.experiments.all_work() / DOUBLING_WORK).min(MAX_DOUBLINGS);
-        Claim::Baseline(shares::FIRST_FAST_LOOP << doublings)
-            .when(cx.progress.clock >= START && has_world && !self.knowledge.functions.is_empty())
+        if !has_world || cx.progress.clock < START || self.knowledge.functions.is_empty() {
+            Claim::None
+        } else if walks_handlers(&cx.session.harness) {
+            Claim::For(GoalKind::Sequences)
+        } else {
+            Claim::For(GoalKind::Checks).when(cx.goals.frontier.has_open_check())
+        }
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         self.knowledge.values.begin_walk(&cx.store.roots[0].snapshot);
         let (mut start, mut plan) = Plan::draw(cx, &mut self.knowledge);
+        if let Some(call) = plan.first_call()
+            && budget.left() > 1
+            && cx.rng.random_ratio(cx.tuning.inner_calls_percent, 100)
+            && cx.runner.peek_in_detail(&cx.session, executor, &start.snapshot, call, budget).is_some()
+        {
+            self.knowledge.values.learn_inner_calls(executor.observation());
+        }
         loop {
             cx.runner.in_flight = InFlight::Nothing;
             let Some(run) = executor.run_fast(&start.snapshot, &mut self.features) else { return };

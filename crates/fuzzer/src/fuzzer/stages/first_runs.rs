@@ -1,12 +1,6 @@
 //! Runs the fuzz tests round-robin until each has run on all its fixture values and has had the project's number of runs.
 
-use super::{
-    invert::invert,
-    shares::{
-        Claim, {self},
-    },
-    stage::Stage,
-};
+use super::{goal_kind::GoalKind, invert::invert, scheduler::Claim, stage::Stage};
 use crate::{
     fuzzer::{budget::TransactionBudget, context::Context, effort::Effort},
     session::{fuzz_runs::MAX_REJECTS, priority::Priority},
@@ -84,9 +78,9 @@ impl Stage for FirstRuns {
             None => Claim::None,
             Some(inputs) if inputs.count() == 0 => Claim::Next,
             Some(_) if cx.progress.stale >= PLATEAU && self.due.iter().any(Inputs::advances) => {
-                Claim::Share(shares::FUZZ_RUNS_ON_PLATEAU)
+                Claim::For(GoalKind::LastTestRuns)
             }
-            Some(_) => Claim::Share(shares::FUZZ_RUNS),
+            Some(_) => Claim::For(GoalKind::TestRuns),
         }
     }
 

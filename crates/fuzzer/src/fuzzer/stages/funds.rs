@@ -1,12 +1,7 @@
 //! Runs the [`FundsSearch`] from the positions that users take in the fuzzer's sequences, and has the oracles judge its leads. Its
 //! transactions count as trial runs.
 
-use super::{
-    shares::{
-        Claim, {self},
-    },
-    stage::Stage,
-};
+use super::{goal_kind::GoalKind, scheduler::Claim, stage::Stage};
 use crate::{
     fuzzer::{budget::TransactionBudget, context::Context},
     session::Triage,
@@ -24,9 +19,8 @@ use bellwether_search::tuning::overrides::search_rng;
 use bellwether_world::input::{CallId, InstanceId, Sequence, Setup};
 use std::collections::BTreeMap;
 
-/// The work after which its share has halved, with an exit and without one. Heuristic, as are the following.
-const PATIENCE: u64 = 3 * SECOND;
-const PATIENCE_WITHOUT_EXIT: u64 = SECOND / 20;
+/// The work in which it has to find an exit, to keep a share of its own. Heuristic, as are the following.
+const TRIAL_WORK: u64 = SECOND / 20;
 /// One step in this many takes a sequence of the fuzzer, if one is waiting.
 const ADOPTION_INTERVAL: u64 = 4;
 /// The steps after which a deposit without an exit is reported.
@@ -46,8 +40,8 @@ pub(super) struct Funds {
 
 impl Stage for Funds {
     fn claim(&mut self, cx: &mut Context) -> Claim {
-        let has_funds = !self.searches.is_empty() || !cx.feedbacks.leads.payments.is_empty();
-        if !has_funds
+        let has_payments = !self.searches.is_empty() || !cx.feedbacks.leads.payments.is_empty();
+        if !has_payments
             || cx.goals.puts_check_first
             || cx.store.roots.is_empty()
             || cx.session.role.is_support()
@@ -55,12 +49,15 @@ impl Stage for Funds {
         {
             return Claim::None;
         }
-        let first = if cx.judge.experiments.is_during_edit() { shares::FUNDS_DURING_EDIT } else { shares::EARLY_FUNDS };
-        let (patience, least) = match self.searches.values().any(FundsSearch::has_exit) {
-            true => (PATIENCE, shares::LATER_FUNDS),
-            false => (PATIENCE_WITHOUT_EXIT, shares::FUNDS_WITHOUT_EXIT),
-        };
-        Claim::Share((first * patience / (patience + self.spent)).max(least))
+        // Until a holder is seen to get a deposit back, there may be no funds to follow.
+        let has_funds = self.spent < TRIAL_WORK || self.searches.values().any(FundsSearch::has_exit);
+        Claim::For(if !has_funds {
+            GoalKind::Coverage
+        } else if cx.judge.experiments.is_during_edit() {
+            GoalKind::FundsAfterEdit
+        } else {
+            GoalKind::Funds
+        })
     }
 
     fn run(&mut self, cx: &mut Context, _: &mut Executor, _: &mut TransactionBudget<'_>) {

@@ -1,12 +1,7 @@
 //! Takes over the states of the session before an edit. Those that need no call come at once. Then the calls that ran the
 //! edited code run again, each from its state.
 
-use super::{
-    shares::{
-        Claim, {self},
-    },
-    stage::Stage,
-};
+use super::{goal_kind::GoalKind, scheduler::Claim, stage::Stage};
 use crate::{
     fuzzer::{
         budget::TransactionBudget,
@@ -53,8 +48,8 @@ impl Stage for Migrate {
         if self.is_urgent(cx) {
             return Claim::First;
         }
-        let share = if cx.goals.puts_check_first { shares::REPLAY_FOR_NEW_CHECK } else { shares::REPLAY };
-        Claim::Share(share).when(self.migration.is_some())
+        let goal = if cx.goals.puts_check_first { GoalKind::ReplayForNewCheck } else { GoalKind::Replay };
+        Claim::For(goal).when(self.migration.is_some())
     }
 
     fn priority(&self, cx: &Context) -> Priority {

@@ -1,4 +1,4 @@
-//! The [`Stages`] of the fuzzing loop, in one table. Each step goes to a stage that claims it, or else to one drawn by weight.
+//! The [`Stages`] of the fuzzing loop, in one table. The scheduler gives each step to one of those that claim it.
 //! In a test contract, tests that have not run yet go before the table.
 
 mod answer;
@@ -9,25 +9,27 @@ mod confirm_states;
 mod constructor;
 mod counters;
 mod deploy;
+mod earnings;
 mod extensions;
 mod fast_loop;
 mod first_runs;
 mod funds;
+mod goal_kind;
 mod indirect;
 mod invert;
 mod low_gas;
 mod migrate;
 mod mutate_last;
 mod pay_in;
-mod progress;
 mod reach;
+mod real_runs;
 mod recorded;
 mod rehearsed;
 mod repay;
 mod replay;
+mod scheduler;
 mod search;
 mod seed;
-mod shares;
 mod sign;
 mod slice;
 mod splice;
@@ -46,8 +48,7 @@ use crate::{
 };
 use bellwether_evm::evm::Executor;
 use bellwether_world::harness::HarnessKind;
-use rand::RngExt;
-use shares::{Claim, Scheduler, Turn};
+use scheduler::{Claim, Scheduler, Turn};
 use stage::Stage;
 
 const DEPLOY: &str = "deploy";
@@ -64,7 +65,7 @@ pub(super) struct Stages {
 impl Stages {
     pub(super) fn new(cx: &Context) -> Self {
         let calls = &cx.session.harness.calls;
-        let table: Vec<(_, Box<dyn Stage>)> = vec![
+        let mut table: Vec<(_, Box<dyn Stage>)> = vec![
             ("migrate", Box::new(migrate::Migrate::default())),
             (FROM_RECORDING, Box::new(recorded::FromRecording::default())),
             ("replay", Box::new(replay::Replay)),
@@ -83,22 +84,30 @@ impl Stages {
             ("unusual-tokens", Box::new(unusual_tokens::UnusualTokens::of(cx))),
             ("extensions", Box::new(extensions::Extensions::of(cx))),
             ("unblock", Box::new(unblock::Unblock::of(cx))),
-            ("search", Box::new(search::JustMissed::new(&cx.session.settings.tuning))),
-            ("reach", Box::new(reach::Reach::default())),
+            ("search", Box::new(search::JustMissed)),
+            ("real-runs", Box::new(real_runs::RealRuns)),
+            ("reach", Box::new(reach::ReachChecks)),
+            ("reach", Box::new(reach::ReachBranches)),
+            ("slice", Box::new(slice::Slice)),
             ("fast-loop", Box::new(fast_loop::FastLoop::of(cx))),
             ("splice", Box::new(splice::Splice)),
             ("mutate-last", Box::new(mutate_last::MutateLast)),
             ("walk", Box::new(walk::Walk::of(calls))),
         ];
-        let mut stages = Self { scheduler: Scheduler::new(table.len(), cx.tuning.least_earned), table };
-        stages.table.retain(|(name, _)| cx.uses(name));
+        table.retain(|(name, _)| cx.uses(name));
+        let mut stages = Self::of(table);
         stages.join(&cx.session);
         stages
     }
 
-    /// Switches off the stages of this name.
+    fn of(table: Vec<(&'static str, Box<dyn Stage>)>) -> Self {
+        Self { scheduler: Scheduler::new(table.iter().map(|(_, stage)| stage.is_solver())), table }
+    }
+
+    /// Switches off the stages of this name, before the first step.
     pub(super) fn remove(&mut self, name: &str) {
         self.table.retain(|(own, _)| *own != name);
+        *self = Self::of(std::mem::take(&mut self.table));
     }
 
     /// Whether the stage of this name holds tests that have not run yet.
@@ -108,29 +117,28 @@ impl Stages {
 
     /// Chooses a stage, and runs it.
     pub(super) fn step(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        let turn = self.next_turn(cx);
+        let Some(turn) = self.next_turn(cx) else {
+            // Only a walk needs no corpus, so it runs even if it is switched off.
+            return walk::Walk::default().run(cx, executor, budget);
+        };
         let meter = Meter::start();
         let left = budget.left();
         let experiments = cx.judge.experiments.spent();
-        let discoveries = cx.progress.discoveries;
-        match turn.stage.or_else(|| self.draw(cx)) {
-            Some(at) => {
-                let (name, stage) = &mut self.table[at];
-                tracing::trace!(stage = name);
-                stage.run(cx, executor, budget);
-            }
-            // Only a walk needs no corpus, so it runs even if it is switched off.
-            None => walk::Walk::default().run(cx, executor, budget),
-        }
+        let points = cx.progress.points();
+        let (name, stage) = &mut self.table[turn.stage];
+        tracing::trace!(stage = name);
+        stage.run(cx, executor, budget);
 
         // The experiments have a share of their own.
         let work = meter.read(left - budget.left()).saturating_sub(cx.judge.experiments.spent() - experiments);
-        self.scheduler.charge(turn, work, cx.progress.discoveries - discoveries);
+        let points = cx.progress.points() - points;
+        tracing::trace!(target: "steps", stage = name, work, points);
+        self.scheduler.charge(turn, work, points);
     }
 
-    fn next_turn(&mut self, cx: &mut Context) -> Turn {
+    fn next_turn(&mut self, cx: &mut Context) -> Option<Turn> {
         if let Some(stage) = self.for_tests(cx) {
-            return Turn::outside_shares(stage);
+            return Some(Turn::outside_shares(stage));
         }
         let puts_check_first = cx.goals.puts_check_first;
         self.scheduler.next(self.table.iter_mut().map(|(_, stage)| stage.claim(cx)), puts_check_first)
@@ -152,16 +160,6 @@ impl Stages {
         let priority = has_tests.then(|| self.priority(cx)).filter(|priority| *priority <= Priority::OtherTests)?;
         self.table.iter_mut().position(|(name, stage)| {
             *name == DEPLOY && stage.claim(cx) != Claim::None || stage.priority(cx) == priority
-        })
-    }
-
-    /// The index of a stage, drawn by weight. `None` if all weights are zero.
-    fn draw(&self, cx: &mut Context) -> Option<usize> {
-        let total: u32 = self.table.iter().map(|(_, stage)| stage.weight(cx)).sum();
-        let (drawn, mut sum) = (cx.rng.random_range(0..total.max(1)), 0);
-        self.table.iter().position(|(_, stage)| {
-            sum += stage.weight(cx);
-            drawn < sum
         })
     }
 

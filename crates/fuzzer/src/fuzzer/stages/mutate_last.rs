@@ -1,6 +1,6 @@
 //! Mutates the last transaction of an entry, from the state before it.
 
-use super::stage::Stage;
+use super::{goal_kind::GoalKind, scheduler::Claim, stage::Stage};
 use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context, effort::Effort, pick};
 use bellwether_evm::evm::Executor;
 use bellwether_search::search::KeepState;
@@ -10,8 +10,8 @@ use rand::RngExt;
 pub(super) struct MutateLast;
 
 impl Stage for MutateLast {
-    fn weight(&self, cx: &Context) -> u32 {
-        if cx.store.corpus.entries.is_empty() { 0 } else { cx.tuning.mutate_last_weight }
+    fn claim(&mut self, cx: &mut Context) -> Claim {
+        Claim::For(GoalKind::Coverage).when(!cx.store.corpus.entries.is_empty())
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
@@ -34,9 +34,9 @@ impl Stage for MutateLast {
                 let field = cx.feedbacks.successes.mutations.mutate(&cx.generator, &mut cx.rng, &mut transaction);
                 let executed =
                     cx.execute_with(Effort::Light, executor, &entry.state, transaction, KeepState::IfNewPath, budget);
-                field.into_iter().for_each(|field| {
-                    cx.feedbacks.successes.mutations.count(entry.transaction.call, field, executed.succeeded)
-                });
+                if let Some(field) = field {
+                    cx.feedbacks.successes.mutations.count(entry.transaction.call, field, executed.succeeded);
+                }
                 continue;
             }
             for _ in 0..=cx.rng.random_range(0..4_u32) / 3 {

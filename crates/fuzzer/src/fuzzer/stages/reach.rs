@@ -1,18 +1,12 @@
 //! Extends the states that came nearest to an assertion, a property, an annotation or any other uncovered branch. A step
 //! takes such a state from the frontier, changes what the condition reads, and measures again.
 
-use super::{
-    shares::{
-        Claim, {self},
-    },
-    slice::explore,
-    stage::Stage,
-};
+use super::{goal_kind::GoalKind, scheduler::Claim, stage::Stage};
 use crate::fuzzer::{
     budget::TransactionBudget,
     chain::{Chain, Demand, MAX_SOLVED},
     context::Context,
-    goals::frontier::{Aim, Miss},
+    goals::frontier::{Aim, Miss, Wanted},
     runner::cost::USUAL_GAS,
 };
 use bellwether_evm::evm::{Edge, Executor};
@@ -31,38 +25,55 @@ const DEPTH: u32 = 2;
 const FUTILE: u64 = 1 << 18;
 /// The most comparisons of a property that are aimed at. Heuristic.
 const MAX_VERDICTS: usize = 8;
-/// Once a check has been charged this much without coming nearer, half of the steps ignore distances. Heuristic.
-const STALLED: u64 = 16_000;
 
-#[derive(Default)]
-pub(super) struct Reach {
-    has_urgent_aim: bool,
-}
+/// Aims at the open checks, and at the branches before a target.
+pub(super) struct ReachChecks;
 
-impl Stage for Reach {
+/// Aims at the other branches, and at the checks that have long come no nearer.
+pub(super) struct ReachBranches;
+
+impl Stage for ReachChecks {
+    fn is_solver(&self) -> bool {
+        true
+    }
+
     fn claim(&mut self, cx: &mut Context) -> Claim {
-        let techniques = cx.session.settings.techniques;
-        if !techniques.just_missed || !techniques.demand_driven {
-            return Claim::None;
-        }
-        if aims_at_new_check(cx) {
-            return Claim::Share(shares::NEW_CHECK);
-        }
-        let has_calls = !cx.feedbacks.examples.is_empty() || cx.session.harness.calls.state_changing().is_empty();
-        let share = if self.has_urgent_aim { shares::REACH_CHECK } else { shares::REACH_BRANCH };
-        Claim::Earned(share).when(cx.progress.clock >= START && has_calls)
+        claim_for_checks(cx).when(cx.goals.frontier.has_aim(Wanted::Urgent))
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        if is_turn_of_slice(cx)
-            && let Some(evaluation) = cx.goals.evaluations.pick(&mut cx.rng)
-        {
-            explore(&mut Chain::new(cx, executor, budget, evaluation.state.clone()), &evaluation);
-        } else {
-            approach_next_aim(cx, executor, budget);
-        }
-        self.has_urgent_aim = cx.goals.frontier.has_urgent_aim() || !cx.goals.evaluations.is_empty();
+        let wanted = if aims_at_new_check(cx) { Wanted::NewChecks } else { Wanted::Urgent };
+        approach_next_aim(cx, executor, wanted, budget);
     }
+}
+
+impl Stage for ReachBranches {
+    fn is_solver(&self) -> bool {
+        true
+    }
+
+    fn claim(&mut self, cx: &mut Context) -> Claim {
+        Claim::For(GoalKind::Coverage).when(may_reach(cx) && cx.goals.frontier.has_aim(Wanted::Others))
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        approach_next_aim(cx, executor, Wanted::Others, budget);
+    }
+}
+
+/// The claim of a stage that builds on known calls to break a check.
+pub(super) fn claim_for_checks(cx: &Context) -> Claim {
+    let goal = if aims_at_new_check(cx) { GoalKind::NewCheck } else { GoalKind::Checks };
+    Claim::For(goal).when(may_reach(cx))
+}
+
+fn may_reach(cx: &Context) -> bool {
+    let techniques = cx.session.settings.techniques;
+    let has_calls = !cx.feedbacks.examples.is_empty() || cx.session.harness.calls.state_changing().is_empty();
+    techniques.just_missed
+        && techniques.demand_driven
+        && has_calls
+        && (cx.progress.clock >= START || aims_at_new_check(cx))
 }
 
 fn aims_at_new_check(cx: &Context) -> bool {
@@ -70,11 +81,8 @@ fn aims_at_new_check(cx: &Context) -> bool {
 }
 
 /// Makes one attempt at an aim, which is charged if it comes no nearer.
-fn approach_next_aim(cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-    // Other branches may lead to writers that the check needs.
-    let only_new_check = aims_at_new_check(cx) && cx.rng.random_ratio(15, 16);
-    let Some((aim, miss)) = cx.goals.frontier.pick(&cx.session, &cx.feedbacks.examples, only_new_check, &mut cx.rng)
-    else {
+fn approach_next_aim(cx: &mut Context, executor: &mut Executor, wanted: Wanted, budget: &mut TransactionBudget<'_>) {
+    let Some((aim, miss)) = cx.goals.frontier.pick(&cx.session, &cx.feedbacks.examples, wanted, &mut cx.rng) else {
         return;
     };
     let left = budget.left();
@@ -90,15 +98,6 @@ fn approach_next_aim(cx: &mut Context, executor: &mut Executor, budget: &mut Tra
         let work = (left - budget.left()).max((cx.runner.cost.total - gas_before) / USUAL_GAS).max(1);
         cx.goals.frontier.charge(&cx.session, aim, part, if has_tried { penalty * work } else { FUTILE });
     }
-}
-
-/// A distance that keeps falling is the better guide.
-fn is_turn_of_slice(cx: &mut Context) -> bool {
-    if cx.goals.evaluations.is_empty() || !cx.uses("slice") {
-        return false;
-    }
-    let stall = cx.goals.frontier.longest_stall().unwrap_or(STALLED).clamp(STALLED / 16, STALLED);
-    cx.rng.random_range(0..2 * STALLED) < stall
 }
 
 fn gains(cx: &mut Context, aim: Aim) -> u64 {

@@ -1,6 +1,6 @@
 //! Repeats the tests of a recording, each from its own fixture, and fuzzes onward from the states along them.
 
-use super::{shares::Claim, stage::Stage};
+use super::{scheduler::Claim, stage::Stage};
 use crate::fuzzer::{
     budget::TransactionBudget,
     context::Context,

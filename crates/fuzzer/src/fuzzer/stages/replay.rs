@@ -1,20 +1,10 @@
 //! Replays the corpus of an earlier build or process on this build.
 
-use super::{
-    shares::{
-        Claim, {self},
-    },
-    stage::Stage,
-};
+use super::{goal_kind::GoalKind, scheduler::Claim, stage::Stage};
 use crate::{
     fuzzer::{
-        budget::TransactionBudget,
-        chain::Chain,
-        context::Context,
-        created::know_created,
-        deployments,
-        deployments::{first_deployments, know_instances},
-        effort::Effort,
+        budget::TransactionBudget, chain::Chain, context::Context, created::know_created, deployments,
+        deployments::know_instances, effort::Effort, first_deployments::first_deployments,
     },
     session::priority::Priority,
 };
@@ -45,9 +35,9 @@ impl Stage for Replay {
         } else if cx.store.roots.is_empty() {
             Claim::First
         } else if cx.goals.puts_check_first && replays.is_before_inherited() {
-            Claim::Share(shares::REPLAY_FOR_NEW_CHECK)
+            Claim::For(GoalKind::ReplayForNewCheck)
         } else if replays.may_wait() && !cx.goals.puts_check_first {
-            Claim::Share(shares::REPLAY)
+            Claim::For(GoalKind::Replay)
         } else {
             Claim::Next
         }
@@ -66,7 +56,7 @@ impl Stage for Replay {
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
         let _phase = tracing::trace_span!(target: "phase", "replay").entered();
-        cx.session.archive.load_entries(&cx.session.shared.replays);
+        cx.session.load_entries();
         let Some(sequence) = cx.session.shared.replays.next() else {
             if cx.session.settings.replays_only {
                 cx.session.finish();

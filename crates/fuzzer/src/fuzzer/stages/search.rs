@@ -1,13 +1,7 @@
 //! The search stage: one attempt at an objective that was just missed. Once most reachable code has run, it tries
 //! to prove the rest unreachable.
 
-use super::{
-    invert::invert,
-    shares::{
-        Claim, {self},
-    },
-    stage::Stage,
-};
+use super::{goal_kind::GoalKind, invert::invert, scheduler::Claim, stage::Stage};
 use crate::{
     coverage::survey::prove_unreachable,
     fuzzer::{
@@ -20,15 +14,10 @@ use crate::{
 };
 use alloy_primitives::U256;
 use bellwether_evm::evm::{Executor, Observation, Preimage, SlotAccess, Snapshot};
-use bellwether_fork::fork::reads::{
-    OnMiss, {self},
-};
+use bellwether_fork::fork::reads::{self, OnMiss};
 use bellwether_search::{
     corpus::{Objective, State, exchange::GoalPart},
-    search::{
-        KeepState, Reached, Runner, RunnerParts, {self},
-    },
-    tuning::Tuning,
+    search::{self, KeepState, Reached, Runner, RunnerParts},
 };
 use bellwether_world::{
     harness::Action,
@@ -39,26 +28,13 @@ use std::sync::Arc;
 /// This many first attempts at a branch begin with an inversion; later attempts do so only at powers of two. Heuristic.
 const EAGER_INVERSIONS: u32 = 6;
 
-pub(super) struct JustMissed {
-    /// It grows while objectives are reached, and shrinks otherwise.
-    share: u64,
-}
-
-impl JustMissed {
-    pub(super) fn new(tuning: &Tuning) -> Self {
-        Self { share: tuning.first_search_share }
-    }
-
-    fn grow(&mut self, tuning: &Tuning) {
-        self.share = (self.share + tuning.search_share_gain).min(tuning.most_search_share);
-    }
-
-    fn shrink(&mut self, tuning: &Tuning) {
-        self.share = (self.share - self.share / tuning.search_share_loss).max(tuning.least_search_share);
-    }
-}
+pub(super) struct JustMissed;
 
 impl Stage for JustMissed {
+    fn is_solver(&self) -> bool {
+        true
+    }
+
     fn claim(&mut self, cx: &mut Context) -> Claim {
         cx.goals.sync_targets(&cx.session);
         if are_proofs_due(cx) {
@@ -67,13 +43,9 @@ impl Stage for JustMissed {
         let queue = &cx.goals.search.queue;
         let has_objective = cx.session.settings.techniques.just_missed && queue.has_due(cx.progress.clock);
         if has_objective && queue.is_near_target() {
-            Claim::Share(if cx.goals.puts_check_first { shares::NEW_CHECK } else { shares::NEAR_TARGET })
-        } else if has_objective && cx.progress.stale >= cx.tuning.stale_after {
-            Claim::Earned(self.share)
-        } else if cx.goals.puts_check_first {
-            Claim::None
+            Claim::For(if cx.goals.puts_check_first { GoalKind::NewCheck } else { GoalKind::Target })
         } else {
-            Claim::Saving(cx.tuning.search_share_window)
+            Claim::For(GoalKind::Coverage).when(has_objective && cx.progress.stale >= cx.tuning.stale_after)
         }
     }
 
@@ -93,16 +65,10 @@ impl Stage for JustMissed {
             let state = candidate.state.as_ref().unwrap_or(&candidate.entry.state);
             invert(cx, executor, (state, &candidate.entry.transaction), (Some(edge), candidate.attempt), budget);
             if !objective.is_open(&session.coverage) {
-                return self.grow(&session.settings.tuning);
+                return;
             }
         }
         let reached = search::attempt(&mut Running { cx, executor, budget }, candidate);
-        match reached {
-            // The share grows with new code, not with a new context of known code.
-            Reached::Yes if matches!(objective, Objective::EdgeInContext { .. }) => {}
-            Reached::Yes => self.grow(&session.settings.tuning),
-            Reached::No { .. } => self.shrink(&session.settings.tuning),
-        }
         let cost = before - budget.left();
         if !matches!(reached, Reached::Yes) {
             cx.goals.search.queue.record_cost(objective, cost);

@@ -1,13 +1,7 @@
 //! Runs sequences that are known to work, and fuzzes onward from the states along them: first those of the planner, and
 //! then the project's tests.
 
-use super::{
-    rehearsed::Rehearsed,
-    shares::{
-        Claim, {self},
-    },
-    stage::Stage,
-};
+use super::{goal_kind::GoalKind, rehearsed::Rehearsed, scheduler::Claim, stage::Stage};
 use crate::{
     fuzzer::{
         budget::TransactionBudget,
@@ -41,10 +35,10 @@ impl Stage for Seed {
             None => Claim::None,
             // The kept states have the seeds of the last build.
             Some(_) if cx.goals.puts_check_first && cx.goals.frontier.has_way_to_new_check() => {
-                Claim::Share(shares::LATER_SEEDS)
+                Claim::For(GoalKind::Coverage)
             }
-            Some(..EAGER_PASSES) => Claim::Share(shares::FIRST_SEEDS),
-            Some(_) => Claim::Share(shares::LATER_SEEDS),
+            Some(..EAGER_PASSES) => Claim::For(GoalKind::Seeds),
+            Some(_) => Claim::For(GoalKind::Coverage),
         }
     }
 

@@ -3,7 +3,7 @@
 //! funds than the contract has, so it is retried with each integer argument zeroed in turn. The oracle then attacks the
 //! call with real amounts.
 
-use super::{shares::Claim, stage::Stage};
+use super::{scheduler::Claim, stage::Stage};
 use crate::fuzzer::{budget::TransactionBudget, context::Context, deployments, effort::Effort};
 use alloy_primitives::U256;
 use bellwether_evm::evm::Executor;

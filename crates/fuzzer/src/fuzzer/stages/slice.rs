@@ -1,12 +1,15 @@
 //! Searches the slice of a check: the functions that write what it reads, with its keys, and the choices of the setup behind
 //! them. Other functions are called only where a guard needs them, so the size of a contract does not dilute the search.
 
+use super::{reach::claim_for_checks, scheduler::Claim, stage::Stage};
 use crate::fuzzer::{
+    budget::TransactionBudget,
     chain::{Chain, Demand},
     context::Context,
     goals::evaluations::Evaluation,
 };
 use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::Executor;
 use bellwether_world::{
     input::{CallId, EnvStep},
     world::repair::{Goal, Path},
@@ -24,8 +27,22 @@ const EVALUATIONS: u32 = 3;
 /// How much likelier a writer of the check's own variables is than one of those that only its function reads. Heuristic.
 const CHECKED_WEIGHT: u32 = 4;
 
+pub(super) struct Slice;
+
+impl Stage for Slice {
+    fn claim(&mut self, cx: &mut Context) -> Claim {
+        claim_for_checks(cx).when(!cx.goals.evaluations.is_empty())
+    }
+
+    fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
+        if let Some(evaluation) = cx.goals.evaluations.pick(&mut cx.rng) {
+            explore(&mut Chain::new(cx, executor, budget, evaluation.state.clone()), &evaluation);
+        }
+    }
+}
+
 /// Changes the history of an evaluation, from whose state the chain starts, and evaluates the check again.
-pub(super) fn explore(chain: &mut Chain<'_, '_>, evaluation: &Evaluation) {
+fn explore(chain: &mut Chain<'_, '_>, evaluation: &Evaluation) {
     if chain.cx.rng.random() {
         chain.move_to_repaired_setup();
     }

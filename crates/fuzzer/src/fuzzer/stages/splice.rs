@@ -1,6 +1,6 @@
 //! Builds new sequences from known steps, with no branch in view: chains examples, crosses two sequences, or edits one.
 
-use super::stage::Stage;
+use super::{goal_kind::GoalKind, scheduler::Claim, stage::Stage};
 use crate::fuzzer::{budget::TransactionBudget, chain::Chain, context::Context, pick::state_to_extend};
 use bellwether_evm::evm::Executor;
 use rand::RngExt;
@@ -8,8 +8,8 @@ use rand::RngExt;
 pub(super) struct Splice;
 
 impl Stage for Splice {
-    fn weight(&self, cx: &Context) -> u32 {
-        if cx.store.corpus.entries.is_empty() { 0 } else { cx.tuning.mutate_sequence_weight }
+    fn claim(&mut self, cx: &mut Context) -> Claim {
+        Claim::For(GoalKind::Coverage).when(!cx.store.corpus.entries.is_empty())
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {

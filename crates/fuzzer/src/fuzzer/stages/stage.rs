@@ -1,22 +1,20 @@
 //! A [`Stage`] is one way to spend transactions. It owns its state, and gets the rest from the [`Context`].
 
-use super::shares::Claim;
+use super::scheduler::Claim;
 use crate::{
     fuzzer::{budget::TransactionBudget, context::Context},
     session::{Session, priority::Priority},
 };
 use bellwether_evm::evm::Executor;
 
-/// One way to spend transactions. A stage implements either `claim` or `weight`.
+/// One way to spend transactions. It only proposes them, and owns no budget.
 pub(super) trait Stage: Send + Sync {
     /// What it asks of the scheduler. Called before each step, unless an earlier stage in the table cannot wait.
-    fn claim(&mut self, _: &mut Context) -> Claim {
-        Claim::None
-    }
+    fn claim(&mut self, cx: &mut Context) -> Claim;
 
-    /// The stage's weight in the draw for the work that no stage claims.
-    fn weight(&self, _: &Context) -> u32 {
-        0
+    /// Whether it aims at a measured distance.
+    fn is_solver(&self) -> bool {
+        false
     }
 
     /// How urgent its next step is.

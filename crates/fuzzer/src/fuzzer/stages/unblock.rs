@@ -1,16 +1,10 @@
 //! Searches for the first successful call of each function. Those that a check needs come first, and each gets less and
 //! less while its calls get no further.
 
-use super::{
-    indirect::routed,
-    shares::{
-        Claim, {self},
-    },
-    stage::Stage,
-};
+use super::{goal_kind::GoalKind, indirect::routed, scheduler::Claim, stage::Stage};
 use crate::fuzzer::{
     budget::TransactionBudget, chain::Chain, context::Context, deployments::keep_repaired,
-    feedbacks::literal_senders::is_outsider, pick, pick::state_to_extend, reuse::reuse_arguments,
+    feedbacks::literal_senders::is_outsider, pick, pick::state_to_extend, progress::Gain, reuse::reuse_arguments,
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::Executor;
@@ -31,6 +25,8 @@ const TURN: u64 = 8;
 const PATIENCE: u64 = 256;
 /// The most repairs of the world for one check. Heuristic.
 const MAX_REPAIRS: u32 = 8;
+/// The importance of a function that a check depends on. Heuristic.
+const CHECKED: u64 = 16;
 /// How much more a function gets if it leads to a target. Heuristic.
 const BEFORE_TARGET: u64 = 16;
 /// The transactions that other stages get first. Heuristic.
@@ -63,7 +59,7 @@ impl Unblock {
             let is_in_setup = harness.setup.steps().iter().any(|step| step.call_id() == call);
             let importance = match (cx.goals.frontier.checked_functions.contains(&call), calls.can_change_state(call)) {
                 _ if is_in_setup => 1,
-                (true, _) => 16,
+                (true, _) => CHECKED,
                 (false, true) => 4,
                 (false, false) => 1,
             };
@@ -83,11 +79,11 @@ impl Stage for Unblock {
                 function.spent = function.spent.min(PATIENCE);
             }
         }
-        let share = self.blocked.iter().map(BlockedFunction::weight).sum::<u64>().min(shares::UNBLOCK);
-        // The project's tests show how most functions succeed.
-        let has_tests = cx.session.harness.has_fixed_setup() || cx.session.role.has_other_world();
-        Claim::Share(if has_tests { share / 4 } else { share })
-            .when(!self.blocked.is_empty() && cx.progress.clock >= START)
+        let is_needed =
+            |function: &BlockedFunction| function.importance == CHECKED && !cx.feedbacks.successes.has(function.call);
+        let blocks_check = cx.goals.frontier.has_open_check() && self.blocked.iter().any(is_needed);
+        let goal = if blocks_check { GoalKind::Checks } else { GoalKind::Coverage };
+        Claim::For(goal).when(!self.blocked.is_empty() && cx.progress.clock >= START)
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
@@ -120,12 +116,13 @@ impl Stage for Unblock {
         function.spent += factor * (left - budget.left());
         if cx.feedbacks.successes.progress(function.call) > progress {
             function.spent /= 4;
+            cx.progress.add(Gain::Nearer);
         }
     }
 }
 
 impl BlockedFunction {
-    /// Its share, in thousandths.
+    /// Its weight in the draw of a function.
     fn weight(&self) -> u64 {
         let factor = if self.leads_to_target { BEFORE_TARGET } else { 1 };
         1 + 32 * factor * self.importance * PATIENCE / (PATIENCE + self.spent)

@@ -1,7 +1,7 @@
 //! Front-runs each initializer of the planned setup: an attacker calls it, and then each state-changing
 //! function.
 
-use super::{shares::Claim, stage::Stage};
+use super::{scheduler::Claim, stage::Stage};
 use crate::fuzzer::{budget::TransactionBudget, context::Context, deployments, effort::Effort};
 use alloy_primitives::U256;
 use bellwether_evm::evm::Executor;

@@ -1,6 +1,6 @@
 //! Runs each unit test, table row and invariant once, right after the setup. Tests of edited code come first, and slow ones last.
 
-use super::{shares::Claim, stage::Stage};
+use super::{scheduler::Claim, stage::Stage};
 use crate::{
     fuzzer::{budget::TransactionBudget, context::Context, properties::call_property},
     session::{Session, priority::Priority},

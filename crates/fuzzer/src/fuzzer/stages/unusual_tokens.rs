@@ -1,11 +1,6 @@
 //! Repeats known calls in a world whose built-in token returns nothing or has six decimals.
 
-use super::{
-    shares::{
-        Claim, {self},
-    },
-    stage::Stage,
-};
+use super::{goal_kind::GoalKind, scheduler::Claim, stage::Stage};
 use crate::fuzzer::{
     budget::TransactionBudget,
     chain::Chain,
@@ -26,13 +21,10 @@ use rand::seq::IndexedRandom;
 const START: u64 = 500;
 /// The functions that are tried after a repeated history. Heuristic.
 const PROBES: usize = 6;
-/// The steps after which the stage gets half its share. Heuristic.
-const PATIENCE: u64 = 8;
 
 pub(super) struct UnusualTokens {
     /// The calls that switch a quirk on.
     switches: Vec<(Quirk, Transaction)>,
-    steps: u64,
 }
 
 impl UnusualTokens {
@@ -42,7 +34,7 @@ impl UnusualTokens {
         let reads_decimals = harness.code().iter().any(|id| harness.programs.get(*id).pushes_selector(DECIMALS));
         let quirks = [Quirk::NoResult].into_iter().chain(reads_decimals.then_some(Quirk::SixDecimals));
         let switches = quirks.flat_map(|quirk| quirk.calls(harness).into_iter().map(move |call| (quirk, call)));
-        Self { switches: switches.filter(|_| has_choice(&cx.session.harness)).collect(), steps: 0 }
+        Self { switches: switches.filter(|_| has_choice(&cx.session.harness)).collect() }
     }
 
     fn try_quirk(&self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) -> Option<()> {
@@ -77,12 +69,10 @@ impl UnusualTokens {
 
 impl Stage for UnusualTokens {
     fn claim(&mut self, cx: &mut Context) -> Claim {
-        let share = shares::UNUSUAL_TOKENS * PATIENCE / (PATIENCE + self.steps);
-        Claim::Share(share).when(!self.switches.is_empty() && cx.progress.clock >= START)
+        Claim::For(GoalKind::Coverage).when(!self.switches.is_empty() && cx.progress.clock >= START)
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
-        self.steps += 1;
         self.try_quirk(cx, executor, budget);
     }
 }

@@ -2,12 +2,7 @@
 //! a sequence that the search found on the new code, sent to the old. The stage compares results across the upgrade, and the
 //! other stages go on from the upgraded state.
 
-use super::{
-    shares::{
-        Claim, {self},
-    },
-    stage::Stage,
-};
+use super::{goal_kind::GoalKind, scheduler::Claim, stage::Stage};
 use crate::{
     fuzzer::{
         budget::TransactionBudget, context::Context, created::know_created, deployments, pick, pick::state_to_extend,
@@ -50,7 +45,7 @@ impl Stage for Upgrade {
     fn claim(&mut self, cx: &mut Context) -> Claim {
         let harness = &cx.session.harness;
         if self.has_started {
-            Claim::Share(shares::UPGRADES).when(harness.upgraded_from().is_some())
+            Claim::For(GoalKind::Upgrade).when(harness.upgraded_from().is_some())
         } else {
             Claim::Next.when(harness.proxied().is_some())
         }

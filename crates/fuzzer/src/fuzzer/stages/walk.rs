@@ -1,7 +1,7 @@
 //! A random walk: several state-changing calls in a row, then any call. A call that commits to a known hash is followed
 //! by the call that looks it up. A function that chance has left out is called early on, so that a short run tries them all.
 
-use super::{call_from_state::call_from_state, shares::Claim, stage::Stage};
+use super::{call_from_state::call_from_state, goal_kind::GoalKind, scheduler::Claim, stage::Stage};
 use crate::fuzzer::{budget::TransactionBudget, context::Context, effort::Effort, pick, reuse::reuse_arguments};
 use bellwether_evm::evm::Executor;
 use bellwether_search::{corpus::State, search::KeepState};
@@ -43,11 +43,8 @@ impl Walk {
 impl Stage for Walk {
     /// A session with no function to call ends here.
     fn claim(&mut self, cx: &mut Context) -> Claim {
-        Claim::Next.when(cx.session.harness.calls.calls().is_empty() || self.has_overdue(cx))
-    }
-
-    fn weight(&self, cx: &Context) -> u32 {
-        cx.tuning.walk_weight + cx.tuning.call_from_state_weight
+        let is_next = cx.session.harness.calls.calls().is_empty() || self.has_overdue(cx);
+        if is_next { Claim::Next } else { Claim::For(GoalKind::Coverage) }
     }
 
     fn run(&mut self, cx: &mut Context, executor: &mut Executor, budget: &mut TransactionBudget<'_>) {
@@ -59,7 +56,7 @@ impl Stage for Walk {
         {
             return call_from_state(cx, executor, Some(function), budget);
         }
-        if cx.rng.random_range(0..self.weight(cx).max(1)) < cx.tuning.call_from_state_weight {
+        if cx.rng.random_ratio(cx.tuning.single_call_percent, 100) {
             return call_from_state(cx, executor, None, budget);
         }
         let mut state = cx.store.pick_state(&mut cx.rng);

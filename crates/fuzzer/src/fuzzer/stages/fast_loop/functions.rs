@@ -1,11 +1,14 @@
-//! [`Functions`] decides how often a walk calls each function of a harness. Open checks and functions with effects get equal
+//! [`Functions`] decides how often a walk calls each function. Open checks and functions with effects get equal
 //! shares of the calls, and a slow function gets a bounded share of the work.
 
 use crate::{
     fuzzer::{context::Context, goals::open_checks::OpenChecks},
     work::TRANSACTION,
 };
-use bellwether_world::{harness::Harness, input::CallId};
+use bellwether_world::{
+    harness::{Harness, HarnessKind},
+    input::CallId,
+};
 use rand::{Rng, RngExt, distr::weighted::WeightedIndex};
 
 /// The weight of a function with a full share.
@@ -13,6 +16,8 @@ const FULL: u64 = 1 << 20;
 /// The calls after which a function without an effect and without an open check gets `1 / IDLE_DIVISOR` of that. Heuristics.
 const TRIAL_CALLS: u64 = 64;
 const IDLE_DIVISOR: u64 = 8;
+/// In a production contract, a function that no check depends on gets one part in this many of a full share. Heuristic.
+const UNCHECKED_DIVISOR: u64 = 4;
 /// A function's effect is rare if at most one in this many calls has it. Heuristic.
 const RARE: u64 = 3;
 /// A walk that leaves out functions keeps one in two to one in this many. Heuristic.
@@ -24,6 +29,8 @@ pub(super) struct Functions(Vec<Function>);
 
 struct Function {
     call: CallId,
+    /// Its weight while it is neither idle nor slow.
+    share: u64,
     calls: u64,
     /// The calls that had an effect.
     effects: u64,
@@ -38,13 +45,22 @@ pub(super) struct Weights {
 }
 
 impl Functions {
-    pub(super) fn of(harness: &Harness) -> Self {
+    /// `checked` are the functions that may evaluate a check of the contract, or write what it reads.
+    pub(super) fn of(harness: &Harness, checked: &[CallId]) -> Self {
         let table = &harness.calls;
-        let is_handler = |call: &CallId| table.property(*call).is_none() && !table.is_created(call.target);
-        let matters = |call: &CallId| table.can_change_state(*call) || harness.is_assertion_test(*call);
-        let mut calls = Vec::from_iter(table.calls().iter().copied().filter(is_handler).filter(matters));
-        calls.sort_unstable();
-        Self(calls.into_iter().map(|call| Function { call, calls: 0, effects: 0, work: 0 }).collect())
+        let mut functions = Vec::new();
+        for &call in table.calls() {
+            if table.property(call).is_some() || table.is_created(call.target) || harness.is_test_call(call) {
+                continue;
+            }
+            let is_checked = !walks_handlers(harness) && checked.contains(&call);
+            if is_checked || table.can_change_state(call) || harness.is_assertion_test(call) {
+                let share = if is_checked || walks_handlers(harness) { FULL } else { FULL / UNCHECKED_DIVISOR };
+                functions.push(Function { call, share, calls: 0, effects: 0, work: 0 });
+            }
+        }
+        functions.sort_unstable_by_key(|function| function.call);
+        Self(functions)
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -101,7 +117,12 @@ impl Function {
     /// A function whose calls cost more than `affordable` is called less in proportion.
     fn weight(&self, open_checks: &OpenChecks, affordable: u64) -> u64 {
         let is_idle = self.effects == 0 && self.calls >= TRIAL_CALLS && !open_checks.is_open(self.call);
-        let share = if is_idle { FULL / IDLE_DIVISOR } else { FULL };
+        let share = if is_idle { self.share / IDLE_DIVISOR } else { self.share };
         (share * affordable / self.cost().max(affordable)).max(1)
     }
+}
+
+/// Whether the functions are a harness's handlers, which their author wrote for random arguments.
+pub(super) fn walks_handlers(harness: &Harness) -> bool {
+    harness.kind() != HarnessKind::Contract && harness.has_fixed_setup() && harness.calls.has_handlers()
 }

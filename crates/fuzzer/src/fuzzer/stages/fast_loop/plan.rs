@@ -1,15 +1,20 @@
 //! A [`Plan`] says where a walk starts, which check it aims at, and how it draws its calls.
 
-use super::{checkpoints::Start, functions::Weights, knowledge::Knowledge};
+use super::{
+    corpus::Start,
+    functions::{Weights, walks_handlers},
+    knowledge::Knowledge,
+};
 use crate::{
     fuzzer::{
         context::Context,
+        pick::state_to_extend,
         reuse::{EarlierCall, reuse_from, scale_amount},
     },
     work::Meter,
 };
 use bellwether_search::corpus::State;
-use bellwether_world::input::Transaction;
+use bellwether_world::input::{CallId, Transaction};
 use rand::RngExt;
 
 /// A walk from the miss of a check is this many times shorter than others. Heuristic.
@@ -48,14 +53,21 @@ impl Plan {
             plan.miss = Some(miss.call);
             Start::at(miss.state)
         } else if cx.rng.random_ratio(cx.tuning.checkpoint_percent, 100)
-            && let Some((start, call)) = knowledge.checkpoints.pick(&mut cx.rng)
+            && let Some((start, call)) = knowledge.corpus.pick(&mut cx.rng)
         {
             plan.next = Some(mutated_or_same(cx, call));
             start
-        } else {
+        } else if walks_handlers(&cx.session.harness) {
             Start::at(cx.store.pick_state(&mut cx.rng))
+        } else {
+            Start::at(state_to_extend(cx))
         };
         (with_room(cx, start), plan)
+    }
+
+    /// The known call that the walk starts with or aims at, if there is one.
+    pub(super) fn first_call(&self) -> Option<&Transaction> {
+        self.next.as_ref().or(self.miss.as_ref())
     }
 
     /// The next call after `origin` and `calls`. `None` at the end of the walk.
@@ -80,7 +92,7 @@ impl Plan {
         }
 
         let function = knowledge.functions.pick(&self.weights, &mut cx.rng);
-        let mut transaction = cx.generator.transaction(&mut cx.rng, function);
+        let mut transaction = draw_call(cx, function);
         let earlier = calls.iter().rev().map(EarlierCall::without_keys).chain(EarlierCall::before(origin));
         reuse_from(cx, earlier, &mut transaction);
         if cx.rng.random_ratio(cx.tuning.seen_value_percent, 100) {
@@ -102,6 +114,21 @@ impl Plan {
             cx.generator.mutate_transaction(&mut cx.rng, variant);
         }
     }
+}
+
+/// Random arguments seldom pass the guards of a production contract, so there most calls are variants of one that had an effect.
+fn draw_call(cx: &mut Context, function: CallId) -> Transaction {
+    if !walks_handlers(&cx.session.harness)
+        && cx.rng.random_ratio(cx.tuning.example_percent, 100)
+        && let Some(example) = cx.feedbacks.examples.of(function, &mut cx.rng)
+    {
+        let mut call = example.step.call.clone();
+        if cx.rng.random() {
+            cx.feedbacks.successes.mutations.mutate(&cx.generator, &mut cx.rng, &mut call);
+        }
+        return call;
+    }
+    cx.generator.transaction(&mut cx.rng, function)
 }
 
 fn mutated_or_same(cx: &mut Context, mut call: Transaction) -> Transaction {

@@ -1,10 +1,10 @@
 //! [`Values`] is the typed dictionary of the fast loop: the words that the setup has stored, and those that the calls of a walk
-//! have returned, logged or stored. A word's size tells its type, since none of these places has an ABI that is known.
+//! have returned, logged, stored or passed to each other. A word's size tells its type, since none of these places has an ABI that is known.
 
 use alloy_primitives::{Address, B256, U256};
 use bellwether_evm::{
     abi_words,
-    evm::{Executor, Outcome, Snapshot},
+    evm::{Executor, Observation, Outcome, Snapshot},
 };
 use bellwether_world::input::{Transaction, Value};
 use rand::{
@@ -44,7 +44,21 @@ impl Values {
             topics.chain(abi_words(&log.data.data))
         });
         let stored = executor.kept_writes().map(|write| write.value).take(MAX_PER_PLACE);
-        let words = returned.chain(logged.take(MAX_PER_PLACE)).chain(stored);
+        self.add(returned.chain(logged.take(MAX_PER_PLACE)).chain(stored));
+    }
+
+    /// Learns the arguments and results of the inner calls of a detailed run, those of getters among them.
+    pub(super) fn learn_inner_calls(&mut self, observation: &Observation) {
+        let mut words = BTreeSet::new();
+        for call in observation.calls.nodes().iter().filter(|call| call.depth > 0 && call.success) {
+            let arguments = call.input.get(4..).unwrap_or_default();
+            words.extend(abi_words(arguments).take(MAX_PER_PLACE));
+            words.extend(abi_words(&call.output).take(MAX_PER_PLACE));
+        }
+        self.add(words.into_iter());
+    }
+
+    fn add(&mut self, words: impl Iterator<Item = U256>) {
         self.recent.extend(words.filter(|word| *word > U256::ONE));
         self.recent.drain(..self.recent.len().saturating_sub(MAX_RECENT));
     }

@@ -1,7 +1,8 @@
 //! A [`Walk`] makes fast calls until one of them has to run in full.
 
 use super::{
-    checkpoints::Start,
+    corpus::Start,
+    functions::walks_handlers,
     knowledge::Knowledge,
     plan::{Plan, PlannedCall},
     suspects::has_failure_flag,
@@ -55,11 +56,17 @@ impl Walk<'_, '_> {
         if !self.cx.session.harness.calls.restrict(&mut call.transaction) {
             return ControlFlow::Continue(());
         }
+        if !walks_handlers(&self.cx.session.harness) {
+            // Callbacks, gas limits and batches are left to the stages that make them.
+            call.transaction.callback = None;
+            call.transaction.gas_limit = None;
+            call.transaction.env.is_batched = false;
+        }
         let outcome = self.call(&call)?;
         let transaction = call.transaction;
         if self.run.add_writes() || !self.run.new_edges().is_empty() {
             let start = Start { origin: self.origin.clone(), calls: self.calls.clone(), snapshot: self.run.snapshot() };
-            self.knowledge.checkpoints.add(self.cx, start, transaction.clone());
+            self.knowledge.corpus.add(self.cx, start, transaction.clone());
         }
         if outcome.status == Status::Success {
             self.knowledge.values.learn(self.run.executor(), &outcome);
@@ -123,7 +130,10 @@ impl Walk<'_, '_> {
             return ControlFlow::Break(transaction.clone());
         }
         self.cx.progress.stale += 1;
-        self.cx.runner.records.count(function, &outcome);
+        // Only a full run can tell whether a call of a contract still ran its code, which it does not after a self-destruct.
+        if walks_handlers(&self.cx.session.harness) {
+            self.cx.runner.records.count(function, &outcome);
+        }
         if outcome.status == Status::Success {
             self.cx.session.shared.count_success();
         }

@@ -1,4 +1,4 @@
-//! [`Checkpoints`] is the corpus of the fast loop: the states in which a call did something new for its function, or stored a word
+//! The [`WalkCorpus`] of the fast loop holds checkpoints: the states in which a call did something new for its function, or stored a word
 //! of a new size. A new checkpoint replaces one that has been used often.
 
 use crate::fuzzer::context::Context;
@@ -50,13 +50,13 @@ impl Checkpoint {
 }
 
 #[derive(Default)]
-pub(super) struct Checkpoints {
+pub(super) struct WalkCorpus {
     kept: Vec<Checkpoint>,
     /// The evictions from the session's corpus that were followed.
     evictions: u64,
 }
 
-impl Checkpoints {
+impl WalkCorpus {
     pub(super) fn add(&mut self, cx: &mut Context, start: Start, call: Transaction) {
         if self.kept.len() >= cx.tuning.max_checkpoints
             && let Some(worn) = self.contestants(&mut cx.rng).max_by_key(|index| self.kept[*index].wear())
