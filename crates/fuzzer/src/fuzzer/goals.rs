@@ -67,6 +67,7 @@ impl Goals {
     /// Continues on the next build, which runs the same code.
     pub(super) fn migrate_to(&mut self, harness: &Harness) {
         self.search.set_packed(packed_slots(harness));
+        self.frontier.migrate_to(harness);
     }
 
     /// Closes the checks that the executor's last call, which was one of this function, has violated.

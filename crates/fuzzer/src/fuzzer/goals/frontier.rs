@@ -26,6 +26,7 @@ use bellwether_search::{
 };
 use bellwether_source::compile::SourceRange;
 use bellwether_world::{
+    harness::Harness,
     input::{CallId, PropertyKind, Transaction},
     world::repair::{Distance, Goal, Path, Place, Variable},
 };
@@ -248,6 +249,14 @@ impl Frontier {
         }
     }
 
+    /// Continues on the next build, whose checks may stand on other lines. One that has failed is closed again by its next failure.
+    pub(super) fn migrate_to(&mut self, harness: &Harness) {
+        self.open_conditions = own_checks(harness);
+        for front in &mut self.fronts {
+            front.part_of = check_around(&self.open_conditions, harness, front.aim);
+        }
+    }
+
     /// Considers a call that missed an aim at one part of its condition. Its path is made only if it is kept.
     pub(crate) fn add(
         &mut self,
@@ -289,13 +298,6 @@ impl Frontier {
         for front in &mut self.fronts {
             front.part_of.take_if(|check| has_failed(check));
         }
-    }
-
-    /// The open check whose condition has the branch of an aim.
-    fn check_around(&self, session: &Session, aim: Aim) -> Option<SourceRange> {
-        let Aim::Edge(edge) = aim else { return None };
-        let (source, span) = session.harness.programs.get(edge.program).range(edge.pc)?;
-        self.open_conditions.iter().copied().find(|check| check.0 == source && check.1.contains(span))
     }
 
     /// Aims at the writes that the last step before a state left idle, unless its function has changed those variables.
@@ -345,7 +347,7 @@ impl Frontier {
             return self.fronts.get_mut(*index);
         }
         let is_check = aim.is_check(session);
-        let part_of = self.check_around(session, aim);
+        let part_of = check_around(&self.open_conditions, &session.harness, aim);
         if !is_check && part_of.is_none() && self.fronts.len() >= MAX_BRANCHES {
             return None;
         }
@@ -495,6 +497,13 @@ impl Frontier {
             self.indices = self.fronts.iter().map(|front| front.aim).zip(0..).collect();
         }
     }
+}
+
+/// The one of these checks whose condition has the branch of an aim.
+fn check_around(checks: &[SourceRange], harness: &Harness, aim: Aim) -> Option<SourceRange> {
+    let Aim::Edge(edge) = aim else { return None };
+    let (source, span) = harness.programs.get(edge.program).range(edge.pc)?;
+    checks.iter().copied().find(|check| check.0 == source && check.1.contains(span))
 }
 
 /// The last four edges that a run has missed, in 16 bits each. They tell the parts of a condition apart.
