@@ -114,9 +114,10 @@ fn a_second_worker_joins_the_only_contract_that_is_left() {
     campaign.rebase(&sandbox.build(), &Config::default(), 1);
     let executions = || campaign.progress().iter().map(|progress| progress.executions).sum::<u64>();
     poll_until("the end of the unit test", || executions() > 5_000);
+    // No sequence of the first build is this long, so the failure comes after the slice at whose end the second worker joins.
     sandbox.write(
         "src/Steps.sol",
-        &format!("{HEAD}contract Steps {{ uint256 n; function up() external {{ assert(++n < 30); }} }}"),
+        &format!("{HEAD}contract Steps {{ uint256 n; function up() external {{ assert(++n < 300); }} }}"),
     );
     campaign.rebase(&sandbox.build(), &Config::default(), 2);
     is_held.recv().unwrap();
