@@ -94,7 +94,7 @@ impl Stage for Counters {
         // A loop or a crowd goes on only while it approaches a limit.
         let is_under_way = self.current.is_some() || self.gathering.is_some();
         let goal =
-            if is_under_way && cx.goals.frontier.has_open_check() { GoalKind::Checks } else { GoalKind::Coverage };
+            if is_under_way && cx.goals.frontier.has_open_check() { GoalKind::Limit } else { GoalKind::Coverage };
         Claim::For(goal).when(self.is_on && cx.store.max_depth > 0 && cx.progress.clock >= START)
     }
 

@@ -20,6 +20,8 @@ pub(super) enum GoalKind {
     Checks,
     /// The random call sequences that an invariant test or an Echidna or Medusa harness is written for.
     Sequences,
+    /// A limit that a loop or a crowd approaches steadily. It shows no progress until it gets there.
+    Limit,
     /// Code that has not run, or not in this kind of world.
     Coverage,
     /// A theft or a shortfall, in a contract that pays its holders back.
@@ -51,7 +53,7 @@ impl GoalKind {
         match self {
             Self::NewCheck => 8_000,
             Self::Target => 4_000,
-            Self::Checks => 1_500,
+            Self::Checks | Self::Limit => 1_500,
             Self::Sequences => 2_000 << (spent / DOUBLING_WORK).min(MAX_DOUBLINGS),
             Self::Coverage | Self::ReplayForNewCheck => 1_000,
             Self::Funds => fading(450),
