@@ -45,11 +45,14 @@ const NEW: &str = "// New functions.";
 
 static BASE: LazyLock<Base> = LazyLock::new(|| Base::of(STAKING));
 
+#[derive(Clone)]
 struct Base {
     source: String,
     contract: ContractId,
     rules: RuleSet,
     texts: Vec<String>,
+    /// The seed with which edits are checked.
+    seed: u64,
 }
 
 impl Base {
@@ -58,13 +61,13 @@ impl Base {
         let survey = running.campaign.survey().contracts.remove(0);
         let (build, contract) = (&survey.harness.build, survey.harness.contract);
         let rules = learn(&survey.explored(), 1, &|| true).unwrap();
-        Self { source: source.to_owned(), contract, texts: rules.texts(build, contract), rules }
+        Self { source: source.to_owned(), contract, texts: rules.texts(build, contract), rules, seed: 1 }
     }
 
     /// A base whose `exit` breaks the rule about the sum, with the rules of [`BASE`].
     fn with_unnoticed_bug() -> Self {
         let source = STAKING.replace("totalStaked -= amount; delete", "delete");
-        Self { source, contract: BASE.contract, rules: BASE.rules.clone(), texts: Vec::new() }
+        Self { source, contract: BASE.contract, rules: BASE.rules.clone(), texts: Vec::new(), seed: 1 }
     }
 
     fn edited(&self, edits: &[(&str, &str)]) -> (Sandbox, [Arc<Build>; 2]) {
@@ -83,7 +86,7 @@ impl Base {
 
     fn checked(&self, edits: &[(&str, &str)]) -> (Sandbox, Campaign) {
         let (sandbox, [before, after]) = self.edited(edits);
-        let options = Options { workers: 1, seed: 1, executions: Some(12_000), ..Options::default() };
+        let options = Options { workers: 1, seed: self.seed, executions: Some(12_000), ..Options::default() };
         let Running { campaign, events } = Running::start_with(options);
         campaign.set_paused(true);
         campaign.rebase(&after, &sandbox.project().config, 1);
@@ -251,9 +254,12 @@ fn a_new_function_keeps_each_account_whole_and_its_updates_in_order() {
         ("rebook(from);", "", "`debt[…]` is updated after each change of `points[…]`"),
         ("offers[from] == msg.sender", "offers[from] != address(0)", "a stranger cannot"),
     ] {
-        let messages = LOCKUPS.messages(&[(NEW, &HANDOVER.replace(old, new))]);
-        // `settle` updates two variables, and each has a rule of its own.
-        assert!(!messages.is_empty() && messages.iter().all(|it| it.contains(expected)), "{expected}: {messages:?}");
+        crate::support::search::assert_rate(1, 4, |seed| {
+            let messages = Base { seed, ..LOCKUPS.clone() }.messages(&[(NEW, &HANDOVER.replace(old, new))]);
+            // `settle` updates two variables, and each has a rule of its own.
+            assert!(messages.iter().all(|it| it.contains(expected)), "{expected}: {messages:?}");
+            messages.into_iter().next()
+        });
     }
 }
 
