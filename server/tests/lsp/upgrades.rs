@@ -125,7 +125,7 @@ fn a_move_that_would_not_restore_the_layout_is_not_offered() {
         let actions = client.request("textDocument/codeAction", params).to_string();
         assert!(actions.contains("Nothing is deployed yet") && !actions.contains("to the end"), "{actions}");
     }
-    client.shut_down();
+    client.shut_down_while_fuzzing();
 }
 
 #[test]
