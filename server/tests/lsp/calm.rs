@@ -132,10 +132,11 @@ fn an_edit_has_its_result_after_its_search_however_slow_its_calls_are() {
     crate::client::poll::poll_until("the result of the edit", || {
         lenses(&mut client, &file) == ["2: no findings · no check ran on mix"]
     });
-    let log = client.shut_down_while_fuzzing();
-    let shares = log.lines().rfind(|line| line.contains("timeline shares")).unwrap();
-    let milliseconds: u64 = shares.split_once("cpu=").unwrap().1.split_once("ms").unwrap().0.parse().unwrap();
-    assert!(milliseconds < 15_000, "{shares}");
+    // The search of an edit would otherwise end after 100,000 transactions.
+    let overview = client.request("bellwether/overview", json!({})).to_string();
+    let count = overview.split_once(" transactions").unwrap().0.rsplit(' ').next().unwrap();
+    assert!(count.replace(',', "").parse::<u64>().unwrap() < 50_000, "{overview}");
+    client.shut_down_while_fuzzing();
 }
 
 #[test]
