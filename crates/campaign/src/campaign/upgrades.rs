@@ -4,7 +4,6 @@ use super::{
     baseline::{Baseline, Compared, Outcome, contract_key},
     model::Campaign,
 };
-use bellwether_finding::Discovery;
 use bellwether_fuzzer::Triage;
 use bellwether_fuzzer::{Remark, Session};
 use bellwether_oracle::{
@@ -122,8 +121,7 @@ impl Campaign {
     /// The comparisons with the project's own files, and with the base.
     fn check_layout(&self, session: &Session, config: &Config) -> [Outcome; 2] {
         let harness = &session.harness;
-        let elapsed = Some(session.shared.started.elapsed());
-        let discovery = Discovery { seed: session.settings.seed, executions: session.executions(), elapsed };
+        let discovery = session.discovery();
         let checks = self.lock_baseline().checks(&harness.build, config);
         let mut versions = Outcome { findings: checks.findings(harness, config, discovery), skips: Vec::new() };
         if config.level(LAYOUT_CHANGE) == Level::Off || harness.build.source(harness.compiled().source).foreign {

@@ -8,6 +8,7 @@ use crate::{
         failed_deployment::{FailedDeployment, FailedDeployments},
         runner::{InFlight, cost::gas_of},
         setup_variants::{has_choice, inferred_steps, lacks_initializer, setup_variant},
+        store::FirstRoot,
     },
     session::{Triage, rejections::account_of},
     work::Meter,
@@ -145,7 +146,9 @@ pub(super) fn deploy(
 pub(super) fn keep_root(cx: &mut Context, root: Arc<State>) {
     know_created(cx, &root.snapshot);
     know_instances(&mut cx.generator);
-    cx.store.add_root(&cx.session.harness, root, &mut cx.rng);
+    // The planned world stays if it is known to work.
+    let first = if cx.session.harness.world.seeds.is_empty() { FirstRoot::MayGo } else { FirstRoot::Stays };
+    cx.store.add_root(root, first, &mut cx.rng);
 }
 
 /// Keeps the root of a changed setup in which a function has got further.

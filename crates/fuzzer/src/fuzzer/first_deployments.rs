@@ -4,13 +4,12 @@
 use crate::fuzzer::{
     budget::TransactionBudget,
     context::Context,
-    deployments,
-    deployments::{keep_root, try_deployments},
+    deployments::{self, keep_root, try_deployments},
 };
 use alloy_primitives::U256;
 use bellwether_evm::evm::Executor;
 use bellwether_search::corpus::State;
-use bellwether_world::input::{Field, InstanceId, SetupStep, Type};
+use bellwether_world::input::{Field, Type};
 use std::sync::Arc;
 
 /// The largest value that is tried for an argument. Heuristic.
@@ -28,11 +27,15 @@ pub(super) fn first_deployments(cx: &mut Context, executor: &mut Executor, budge
 /// tried but not kept, since it often disables a feature.
 fn deploy_with_small_numbers(cx: &mut Context, executor: &mut Executor, budget: &TransactionBudget<'_>) {
     let harness = cx.session.harness.clone();
-    let Some(first) = cx.store.roots.first().filter(|_| !harness.has_fixed_setup()).cloned() else { return };
-    let Some(at) = first.setup.steps().iter().position(deploys_main) else { return };
+    if harness.has_fixed_setup() {
+        return;
+    }
+    let Some(first) = cx.store.roots.first().cloned() else { return };
+    let Some(at) = first.setup.main_index() else { return };
     let constructor = &harness.calls.main().interface.constructor;
     let most_steps = cx.store.setups.steps + MAX_STEPS;
-    let (mut smallest, mut calls) = (None, first.setup.as_calls());
+    let mut smallest = None;
+    let mut calls = first.setup.as_calls();
     let is_number = |field: &Field| matches!(field.leaf(constructor), Some(Type::Uint(_) | Type::Int(_)));
     let words = calls[at].words(&harness.calls).into_iter();
     let numbers: Vec<(Field, U256)> = words.filter(|(field, _)| is_number(field)).collect();
@@ -46,7 +49,9 @@ fn deploy_with_small_numbers(cx: &mut Context, executor: &mut Executor, budget: 
             let setup = first.setup.with_words_of(&tried);
             let (outcome, snapshot) = deployments::set_up(cx, executor, &setup);
             cx.store.setups.gas = cx.store.setups.gas.saturating_add(outcome.gas);
-            if let Some(snapshot) = snapshot.filter(|_| !number.is_zero()) {
+            if !number.is_zero()
+                && let Some(snapshot) = snapshot
+            {
                 smallest = Some(State::root(snapshot, setup, &cx.session.meter));
                 calls = tried;
                 break;
@@ -56,8 +61,4 @@ fn deploy_with_small_numbers(cx: &mut Context, executor: &mut Executor, budget: 
     if let Some(smallest) = smallest {
         keep_root(cx, Arc::new(smallest));
     }
-}
-
-fn deploys_main(step: &SetupStep) -> bool {
-    matches!(step, SetupStep::Deploy(deployment) if deployment.instance == InstanceId::MAIN)
 }

@@ -6,7 +6,6 @@ use bellwether_search::{
     corpus::{Entry, LocalCorpus, Shared, State},
     tuning::Tuning,
 };
-use bellwether_world::harness::Harness;
 use rand::{Rng, RngExt, seq::IndexedRandom};
 use std::sync::Arc;
 
@@ -27,6 +26,13 @@ pub(super) struct Store {
     tuning: Arc<Tuning>,
 }
 
+/// Whether a new root may replace the first one.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum FirstRoot {
+    Stays,
+    MayGo,
+}
+
 impl Store {
     pub(super) fn new(session: &Session, tuning: Arc<Tuning>, index: usize) -> Self {
         let max_calls = session.harness.calls.rules().max_calls.unwrap_or(usize::MAX);
@@ -42,14 +48,13 @@ impl Store {
     }
 
     /// Adds a root. If the roots are full, it replaces a random one.
-    pub(super) fn add_root(&mut self, harness: &Harness, root: Arc<State>, rng: &mut impl Rng) {
+    pub(super) fn add_root(&mut self, root: Arc<State>, first: FirstRoot, rng: &mut impl Rng) {
         if self.roots.len() < self.tuning.roots {
             self.roots.push(root);
             return;
         }
         let index = rng.random_range(0..self.tuning.roots);
-        // The planned world stays if it is known to work.
-        if index > 0 || harness.world.seeds.is_empty() {
+        if index > 0 || first == FirstRoot::MayGo {
             self.roots[index] = root;
         }
     }

@@ -10,9 +10,7 @@ mod test_heir;
 
 use super::{findings::Entrance, model::Session};
 use crate::{event::Event, session::triage::Triage};
-use bellwether_finding::{
-    Confirmed, Discovery, Finding, Rank, Unproven, {self as finding},
-};
+use bellwether_finding::{self as finding, Confirmed, Discovery, Finding, Rank, Unproven};
 use bellwether_fork::budget::catch;
 use bellwether_oracle::{
     attack::{LastCall, NOT_CHECKED},
@@ -210,8 +208,7 @@ impl Triage<'_> {
         sequence: &Sequence,
         violation: Violation,
     ) -> Result<bool, Unproven> {
-        let elapsed = Some(self.session.shared.started.elapsed());
-        let discovery = Discovery { seed: self.session.settings.seed, executions: self.session.executions(), elapsed };
+        let discovery = self.session.discovery();
         let finding = self.describe(oracles, sequence.clone(), violation, discovery).inspect_err(|unproven| {
             if matches!(unproven, Unproven::NotShown) {
                 self.record_unreproduced(sequence, violation);
@@ -242,8 +239,7 @@ impl Triage<'_> {
         if self.awaits_replay(&violation) || self.session.level(&violation) == Level::Off {
             return false;
         }
-        let elapsed = Some(self.session.shared.started.elapsed());
-        let discovery = Discovery { seed: self.session.settings.seed, executions: self.session.executions(), elapsed };
+        let discovery = self.session.discovery();
         self.describe(oracles, sequence.clone(), violation, discovery).is_ok_and(|it| self.publish(Arc::new(it)))
     }
 

@@ -15,7 +15,7 @@ use bellwether_evm::{
     code::{CodeChange, Stage},
     evm::{Observation, Outcome},
 };
-use bellwether_finding::Finding;
+use bellwether_finding::{Discovery, Finding};
 use bellwether_oracle::oracle::{self, OracleSet, Violation, is_stated};
 use bellwether_search::{
     corpus::{Coverage, InheritedCorpus, MemoryAccount, ReplayQueue, Share, Shared},
@@ -304,6 +304,12 @@ impl Session {
     /// Transactions executed.
     pub fn executions(&self) -> u64 {
         self.shared.executions()
+    }
+
+    /// The discovery of a finding that is made now.
+    pub fn discovery(&self) -> Discovery {
+        let elapsed = Some(self.shared.started.elapsed());
+        Discovery { seed: self.settings.seed, executions: self.executions(), elapsed }
     }
 
     /// The transactions spent on triage, which do not count as executions.

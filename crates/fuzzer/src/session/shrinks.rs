@@ -10,9 +10,7 @@ use super::{
 use crate::{session::triage::Triage, work::Meter};
 use alloy_primitives::U256;
 use bellwether_evm::evm::Executor;
-use bellwether_finding::{
-    Finding, Shrinker, {self as finding},
-};
+use bellwether_finding::{self as finding, Finding, Shrinker};
 use bellwether_fork::budget::{self, Interrupted, catch};
 use bellwether_oracle::{
     attack::{ID_BITS, numbers},

@@ -203,6 +203,12 @@ impl Setup {
         &self.steps
     }
 
+    /// The index of the step that deploys the main instance; `None` if a contract of the world creates it.
+    #[must_use]
+    pub fn main_index(&self) -> Option<usize> {
+        self.main
+    }
+
     /// The deployment of the main instance; `None` if a contract of the world creates it.
     #[must_use]
     pub fn main(&self) -> Option<&Deployment> {

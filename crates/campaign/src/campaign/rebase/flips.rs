@@ -1,7 +1,7 @@
 //! Reports the recorded calls that have flipped on a build, each in the session of a contract that it involves.
 
 use super::turn::Rebase;
-use bellwether_finding::{Discovery, flipped_findings};
+use bellwether_finding::flipped_findings;
 use bellwether_fork::panics::Activity;
 use bellwether_fuzzer::Triage;
 use bellwether_fuzzer::session::sessions::Sessions;
@@ -22,8 +22,7 @@ impl Rebase<'_> {
             }
             for (key, flips) in by_session {
                 let session = &sessions[key];
-                let elapsed = Some(session.shared.started.elapsed());
-                let discovery = Discovery { seed: session.settings.seed, executions: session.executions(), elapsed };
+                let discovery = session.discovery();
                 let findings = || flipped_findings(&history, &flips, &session.harness, discovery);
                 for finding in session.contain(Activity::Replaying, findings).into_iter().flatten() {
                     Triage::of(session).publish(Arc::new(finding.under(self.config)));

@@ -10,7 +10,7 @@ use bellwether_evm::evm::{Edge, Executor};
 use bellwether_search::corpus::{Objective, State};
 use bellwether_world::{
     harness::Action,
-    input::{InstanceId, Setup, SetupStep},
+    input::Setup,
     world::repair::{Goal, Trace},
 };
 use std::sync::Arc;
@@ -26,14 +26,12 @@ pub(super) fn solve_constructor(
     budget: &TransactionBudget<'_>,
 ) -> Option<()> {
     let session = cx.session.clone();
-    let (harness, first) = (&session.harness, cx.store.roots.first()?.setup.clone());
-    let deploys_main =
-        |step: &SetupStep| matches!(step, SetupStep::Deploy(deployment) if deployment.instance == InstanceId::MAIN);
-    let main = first
-        .steps()
-        .iter()
-        .position(deploys_main)
-        .filter(|_| has_choice(&cx.session.harness) && session.settings.techniques.prediction)?;
+    let harness = &session.harness;
+    if !has_choice(harness) || !session.settings.techniques.prediction {
+        return None;
+    }
+    let first = cx.store.roots.first()?.setup.clone();
+    let main = first.main_index()?;
     let mut before = harness.world.genesis.clone();
     for step in &first.steps()[..main] {
         before = harness.world.act(executor, &harness.calls, Action::of(step), &before).1;

@@ -1,5 +1,6 @@
-//! The fast loop: long random walks through the handlers of a harness or the functions of a contract with open checks, on one mutable state. A sequence runs again in full, with
-//! snapshots, oracles and feedbacks, only if its last call reaches new code, comes nearer to an open check, or may fail.
+//! The fast loop: long random walks on one mutable state, through the handlers of a harness or the functions of a contract with
+//! open checks. A sequence runs again in full, with snapshots, oracles and feedbacks, only if its last call reaches new code, comes
+//! nearer to an open check, or may fail.
 
 mod corpus;
 mod functions;

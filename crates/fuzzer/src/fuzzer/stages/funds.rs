@@ -3,7 +3,7 @@
 
 use super::{goal_kind::GoalKind, scheduler::Claim, stage::Stage};
 use crate::{
-    fuzzer::{budget::TransactionBudget, context::Context},
+    fuzzer::{budget::TransactionBudget, context::Context, progress::Gain},
     session::Triage,
     work::{Meter, SECOND, TRANSACTION},
 };
@@ -123,6 +123,7 @@ impl Funds {
         tracing::debug!(kind = ?lead.kind, is_new, calls = %sequence.to_json(&session.harness.calls), "a lead of the funds");
         if is_new {
             session.refresh();
+            cx.progress.add(Gain::Failure);
         }
     }
 

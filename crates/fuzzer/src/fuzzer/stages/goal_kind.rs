@@ -10,7 +10,7 @@ const MAX_DOUBLINGS: u64 = 4;
 const FUNDS_PATIENCE: u64 = 3 * SECOND;
 const LATER_FUNDS: u64 = 70;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum GoalKind {
     /// A failure of a check that the last edit has added or changed.
     NewCheck,
@@ -45,8 +45,6 @@ pub(super) enum GoalKind {
 }
 
 impl GoalKind {
-    pub(super) const COUNT: usize = Self::Postponed as usize + 1;
-
     /// Its share after it has had this much work. Only the ratios matter. Heuristics.
     pub(super) fn share(self, spent: u64) -> u64 {
         let fading = |first: u64| (first * FUNDS_PATIENCE / (FUNDS_PATIENCE + spent)).max(LATER_FUNDS);

@@ -71,11 +71,11 @@ pub(super) fn claim_for_checks(cx: &Context) -> Claim {
 fn may_reach(cx: &Context) -> bool {
     let techniques = cx.session.settings.techniques;
     let has_calls = !cx.feedbacks.examples.is_empty() || cx.session.harness.calls.state_changing().is_empty();
-    let has_way_to_target = cx.goals.frontier.functions_before_targets().next().is_some();
+    let has_way_to_target = || cx.goals.frontier.functions_before_targets().next().is_some();
     techniques.just_missed
         && techniques.demand_driven
         && has_calls
-        && (cx.progress.clock >= START || aims_at_new_check(cx) || has_way_to_target)
+        && (cx.progress.clock >= START || aims_at_new_check(cx) || has_way_to_target())
 }
 
 fn aims_at_new_check(cx: &Context) -> bool {

@@ -6,6 +6,7 @@ use crate::{
     stride::{Bid, Stride},
     work::TRANSACTION,
 };
+use std::collections::BTreeMap;
 
 /// A stage gets at least one part in this many of what the best stage of its goal gets, so it can earn work again. Heuristic.
 const MAX_RATIO: u64 = 32;
@@ -52,14 +53,14 @@ pub(super) struct Scheduler {
     /// By stage.
     earnings: Vec<Earnings>,
     /// The work that each kind of goal has had.
-    spent: [u64; GoalKind::COUNT],
+    spent: BTreeMap<GoalKind, u64>,
 }
 
 impl Scheduler {
     /// `solvers` says of each stage whether it is one.
     pub(super) fn new(solvers: impl IntoIterator<Item = bool>) -> Self {
         let earnings = Vec::from_iter(solvers.into_iter().map(Earnings::new));
-        Self { stride: Stride::new(earnings.len(), SHORT_STEP), earnings, spent: [0; GoalKind::COUNT] }
+        Self { stride: Stride::new(earnings.len(), SHORT_STEP), earnings, spent: BTreeMap::new() }
     }
 
     /// Reads the claims in the order of the table, up to the first that cannot wait. `None` if no stage has anything to do.
@@ -83,7 +84,7 @@ impl Scheduler {
     pub(super) fn charge(&mut self, turn: Turn, work: u64, points: u64) {
         let Some((goal, bid)) = turn.grant else { return };
         let work = if work == 0 { SHORT_STEP } else { work };
-        self.spent[goal as usize] += work;
+        *self.spent.entry(goal).or_default() += work;
         for earnings in &mut self.earnings {
             earnings.fade(points);
         }
@@ -93,22 +94,23 @@ impl Scheduler {
 
     /// The share of each of these stages, which are given with their goals.
     fn bids(&self, goals: &[(usize, GoalKind)]) -> Vec<Bid> {
-        let mut best_rates = [0.0_f64; GoalKind::COUNT];
+        let mut best_rates = BTreeMap::new();
         for &(stage, goal) in goals {
-            best_rates[goal as usize] = best_rates[goal as usize].max(self.earnings[stage].rate());
+            let best = best_rates.entry(goal).or_insert(0.0);
+            *best = self.earnings[stage].rate().max(*best);
         }
         let weight = |stage: usize, goal: GoalKind| {
-            let ratio = self.earnings[stage].rate() / best_rates[goal as usize];
+            let ratio = self.earnings[stage].rate() / best_rates[&goal];
             // In plain proportion, many mediocre stages would outweigh the best one.
             (ratio * ratio).max(1.0 / MAX_RATIO as f64)
         };
-        let mut totals = [0.0; GoalKind::COUNT];
+        let mut totals = BTreeMap::new();
         for &(stage, goal) in goals {
-            totals[goal as usize] += weight(stage, goal);
+            *totals.entry(goal).or_insert(0.0) += weight(stage, goal);
         }
         let bids = goals.iter().map(|&(stage, goal)| {
-            let share = goal.share(self.spent[goal as usize]) as f64;
-            Bid { client: stage, share: share * weight(stage, goal) / totals[goal as usize] }
+            let share = goal.share(self.spent.get(&goal).copied().unwrap_or_default()) as f64;
+            Bid { client: stage, share: share * weight(stage, goal) / totals[&goal] }
         });
         bids.collect()
     }

@@ -3,8 +3,14 @@
 
 use super::{goal_kind::GoalKind, indirect::routed, scheduler::Claim, stage::Stage};
 use crate::fuzzer::{
-    budget::TransactionBudget, chain::Chain, context::Context, deployments::keep_repaired,
-    feedbacks::literal_senders::is_outsider, pick, pick::state_to_extend, progress::Gain, reuse::reuse_arguments,
+    budget::TransactionBudget,
+    chain::Chain,
+    context::Context,
+    deployments::keep_repaired,
+    feedbacks::literal_senders::is_outsider,
+    pick::{self, state_to_extend},
+    progress::Gain,
+    reuse::reuse_arguments,
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::Executor;

@@ -5,7 +5,13 @@
 use super::{goal_kind::GoalKind, scheduler::Claim, stage::Stage};
 use crate::{
     fuzzer::{
-        budget::TransactionBudget, context::Context, created::know_created, deployments, pick, pick::state_to_extend,
+        budget::TransactionBudget,
+        context::Context,
+        created::know_created,
+        deployments,
+        pick::{self, state_to_extend},
+        progress::Gain,
+        store::FirstRoot,
     },
     session::Triage,
 };
@@ -127,14 +133,7 @@ fn upgrade_later(cx: &mut Context, executor: &mut Executor, budget: &mut Transac
     compare(cx, executor, &setup, &later, budget);
     know_created(cx, &snapshot);
     let state = Arc::new(State::root_beside(&cx.store.roots[0], snapshot, setup.clone(), &cx.session.meter));
-    // The first root is the planned one.
-    match cx.store.roots.len() < cx.tuning.roots.max(2) {
-        true => cx.store.roots.push(state.clone()),
-        false => {
-            let index = cx.rng.random_range(1..cx.store.roots.len());
-            cx.store.roots[index] = state.clone();
-        }
-    }
+    cx.store.add_root(state.clone(), FirstRoot::Stays, &mut cx.rng);
     let following = Vec::from_iter((0..FOLLOWING_CALLS).filter_map(|_| pick::state_changing(cx)));
     make_calls(cx, executor, state, later.into_iter().chain(following), budget);
     for _ in 0..MIGRATIONS {
@@ -233,6 +232,7 @@ fn confirm(cx: &mut Context, sequence: &Sequence, violation: Violation) {
     let session = cx.session.clone();
     if Triage::of(&session).confirm_unclaimed(&mut cx.judge.oracles, sequence, violation) {
         session.refresh();
+        cx.progress.add(Gain::Failure);
     }
 }
 

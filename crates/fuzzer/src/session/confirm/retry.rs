@@ -2,9 +2,7 @@
 
 use crate::session::{model::Session, sessions::Sessions, triage::Triage};
 use bellwether_evm::evm::TEST_ADDRESS;
-use bellwether_finding::{
-    Finding, {self as finding},
-};
+use bellwether_finding::{self as finding, Finding};
 use bellwether_fork::{
     budget::{QUICK_BLOCKS, within},
     panics::Activity,
