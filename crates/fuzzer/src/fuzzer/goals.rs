@@ -96,6 +96,21 @@ impl Goals {
         }
     }
 
+    /// Closes the checks that have failed in another fuzzer of the session, or in the replay of an earlier finding.
+    pub(super) fn close_reported(&mut self, session: &Session) {
+        if !self.frontier.has_open_check() {
+            return;
+        }
+        for finding in session.findings.all() {
+            let violation = &finding.violation;
+            if is_stated(violation.oracle) && session.findings.settles(violation) {
+                let place = (violation.place.source, violation.place.span);
+                self.frontier.close_check(place);
+                self.evaluations.close_at(&session.harness, place);
+            }
+        }
+    }
+
     /// Measures a transaction. Returns whether it came closer to an open branch than all before it.
     pub(super) fn observe(&mut self, facts: &Facts<'_>, progress: &mut Progress) -> bool {
         self.target_calls.observe(facts);

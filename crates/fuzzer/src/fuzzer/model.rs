@@ -64,6 +64,7 @@ impl Fuzzer {
     /// `hard` transactions in all. Returns the number of transactions spent.
     pub fn run(&mut self, executor: &mut Executor, soft: u64, hard: u64, stop: &dyn Fn() -> bool) -> u64 {
         self.cx.poll_shared();
+        self.cx.goals.close_reported(&self.cx.session);
         self.is_assigned_elsewhere =
             self.cx.session.archive.exchange.as_ref().is_some_and(|handle| handle.is_assigned_elsewhere());
         self.cx.goals.puts_check_first = self.cx.session.puts_check_first();
@@ -122,8 +123,8 @@ impl Fuzzer {
     /// Switches off a stage, or `inversion` or `repayment`, for an ablation. Other names are ignored.
     #[must_use]
     pub fn without(mut self, stage: &str) -> Self {
-        self.stages.remove(stage);
         self.cx.without.push(stage.to_owned());
+        self.stages = Stages::new(&self.cx);
         self
     }
 

@@ -2,12 +2,17 @@
 //! A rule such as `claimed <= total` is nearest to failing while both are zero, so its distance does not lead to a bug.
 //! A new combination of the functions that wrote its variables may.
 
+use super::frontier::is_at;
 use crate::fuzzer::{facts::Facts, feedbacks::fullest_calls::empty_arguments, runner::cost::USUAL_GAS};
 use alloy_primitives::map::HashSet;
 use bellwether_evm::evm::{CheckResult, Edge, Executor};
 use bellwether_search::corpus::State;
-use bellwether_source::spec::{AnnotationId, Kind};
+use bellwether_source::{
+    compile::SourceRange,
+    spec::{AnnotationId, Kind},
+};
 use bellwether_world::{
+    harness::Harness,
     input::Transaction,
     world::repair::{KnownCall, Place},
 };
@@ -92,6 +97,19 @@ impl Evaluations {
                 .iter()
                 .any(|check| check.id == id && matches!(check.result, CheckResult::Broken { .. })),
         };
+        self.close(is_broken);
+    }
+
+    /// Drops the evaluations of the check that has failed at this place.
+    pub(crate) fn close_at(&mut self, harness: &Harness, place: SourceRange) {
+        let range = |id: CheckId| match id {
+            CheckId::Assertion(edge) => harness.programs.get(edge.program).range(edge.pc),
+            CheckId::Annotation(id) => harness.programs.annotations().all.get(&id).map(|annotation| annotation.range()),
+        };
+        self.close(|id| range(id).is_some_and(|check| is_at(check, place)));
+    }
+
+    fn close(&mut self, is_broken: impl Fn(CheckId) -> bool) {
         for corpus in self.checks.iter_mut().filter(|corpus| is_broken(corpus.id)) {
             corpus.is_broken = true;
             corpus.kept.clear();

@@ -292,11 +292,10 @@ impl Frontier {
     }
 
     /// Ends the search of the check that has failed at this place.
-    pub(super) fn close_check(&mut self, (source, span): SourceRange) {
-        let has_failed = |check: &SourceRange| check.0 == source && (check.1.contains(span) || span.contains(check.1));
-        self.open_conditions.retain(|check| !has_failed(check));
+    pub(super) fn close_check(&mut self, place: SourceRange) {
+        self.open_conditions.retain(|check| !is_at(*check, place));
         for front in &mut self.fronts {
-            front.part_of.take_if(|check| has_failed(check));
+            front.part_of.take_if(|check| is_at(*check, place));
         }
     }
 
@@ -497,6 +496,11 @@ impl Frontier {
             self.indices = self.fronts.iter().map(|front| front.aim).zip(0..).collect();
         }
     }
+}
+
+/// Whether a check is the one that fails at this place, which may be a part of it or the statement around it.
+pub(super) fn is_at((source, check): SourceRange, (failing_source, failing): SourceRange) -> bool {
+    source == failing_source && (check.contains(failing) || failing.contains(check))
 }
 
 /// The one of these checks whose condition has the branch of an aim.
