@@ -29,6 +29,30 @@ fn a_hard_coded_address_sends_calls_in_the_world_of_a_test() {
 }
 
 #[test]
+fn a_sender_gets_ether_in_the_world_of_a_test_unless_the_code_reads_balances() {
+    let failures_after_deal = |check: &str| {
+        let files = "//- foundry.toml\n//- src/Gate.sol\npragma solidity ^0.8.20;
+            contract Gate { bytes32 seal; address keeper; uint256 paid;
+                function pay() external payable { require(seal == sha256('x') && msg.sender == keeper); paid += msg.value; }
+                function check() external view { assert(seal != sha256('x') || CHECK); }
+                constructor(address keeper_) { keeper = keeper_; } }
+            //- test/Gate.t.sol
+            import 'src/Gate.sol';
+            interface Vm { function store(address, bytes32, bytes32) external; }
+            contract GateTest { Gate gate; address keeper = address(bytes20(keccak256('keeper')));
+                function setUp() public { gate = new Gate(keeper);
+                    Vm(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).store(address(gate), 0, sha256('x')); }
+                function test_nothing() public {} }";
+        let mut sandbox = Sandbox::new(&files.replace("CHECK", check));
+        let ended = fuzz_contracts(&sandbox.build(), &sandbox.project().config, 1, 3_000, &["Gate"]);
+        let failures = ended.findings.iter().filter(|it| it.violation.oracle == "assertion");
+        failures.filter(|it| !it.harness.test_steps(&it.sequence.setup).is_empty()).count()
+    };
+    assert_eq!(failures_after_deal("paid < 1 ether"), 1);
+    assert_eq!(failures_after_deal("paid == 0 || keeper.balance == 0"), 0);
+}
+
+#[test]
 fn new_accounts_get_tokens_in_the_world_of_a_test() {
     let files = "//- foundry.toml\n//- src/Gate.sol\npragma solidity ^0.8.20;
         contract Gate { bytes32 seal; Token token; uint256 count; mapping(address => bool) hasJoined;

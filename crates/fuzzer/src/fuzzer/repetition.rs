@@ -90,7 +90,7 @@ impl Repetition {
             }
             let mut next = if recorded.is_cheat {
                 budget.spend();
-                self.cheat(cx, executor, name, SetupStep::Call(call.clone()))
+                self.cheat(cx, executor, Some(name), SetupStep::Call(call.clone()))
             } else {
                 if has_fixed_senders {
                     cx.generator.know_sender(call.sender, &self.state.snapshot);
@@ -120,7 +120,7 @@ impl Repetition {
     pub(super) fn make_room(&mut self, cx: &mut Context, executor: &mut Executor, name: &str) {
         if self.state.depth >= cx.store.max_depth
             && let Some(mark) = cx.session.harness.mark(name)
-            && let Some(root) = self.cheat(cx, executor, name, SetupStep::Call(mark))
+            && let Some(root) = self.cheat(cx, executor, Some(name), SetupStep::Call(mark))
         {
             self.state = root;
         }
@@ -151,12 +151,13 @@ impl Repetition {
         executed.succeeded.then(|| executed.next.unwrap_or_else(|| self.state.clone()))
     }
 
-    /// Runs a test-only step. Returns a new root state whose setup includes that step and all earlier calls.
+    /// Runs a test-only step. Returns a new root state whose setup includes that step and all earlier calls. `test` names the
+    /// test that the step is from.
     pub(super) fn cheat(
         &self,
         cx: &mut Context,
         executor: &mut Executor,
-        name: &str,
+        test: Option<&str>,
         step: SetupStep,
     ) -> Option<Arc<State>> {
         let (harness, state) = (cx.session.harness.clone(), &self.state);
@@ -164,10 +165,8 @@ impl Repetition {
             return None;
         }
         cx.session.count();
-        let mark = (harness.repeated_test(&state.setup) != Some(name))
-            .then(|| harness.mark(name))
-            .flatten()
-            .map(SetupStep::Call);
+        let new_test = test.filter(|test| harness.repeated_test(&state.setup) != Some(test));
+        let mark = new_test.and_then(|test| harness.mark(test)).map(SetupStep::Call);
         let mut snapshot = state.snapshot.clone();
         for step in mark.iter().chain([&step]) {
             let (outcome, after) = harness.world.act(executor, &harness.calls, Action::of(step), &snapshot);

@@ -262,8 +262,7 @@ impl<'a> Search<'a> {
     }
 
     fn deal(&self, call: &Transaction) -> Option<Line> {
-        let arguments = vec![Value::Address(call.sender), Value::Uint(call.value, 256)];
-        self.world.cheat_call("deal(address,uint256)", arguments).map(Line::Added)
+        self.world.deal(call.sender, call.value).map(Line::Added)
     }
 
     /// The lines that succeed one after another, and the last one. A sender that lacks ether gets it.

@@ -4,10 +4,11 @@
 use super::Harness;
 use crate::{
     input::{CallId, InstanceId, Setup, SetupStep, Transaction, Value},
-    world::foundry::{CheatStep, MARK},
+    world::foundry::{CheatStep, DEAL, MARK},
 };
-use alloy_primitives::Address;
+use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{CHEATCODE_ADDRESS, TEST_ADDRESS};
+use revm::bytecode::opcode;
 
 impl Harness {
     /// Whether an instance runs the fuzzed contract. A test's world may have several, of which the main one is only a template.
@@ -34,6 +35,19 @@ impl Harness {
             arguments,
             ..Transaction::with_nothing(CallId { target, function }, TEST_ADDRESS, &self.calls)
         })
+    }
+
+    /// The call of `vm.deal` that sets the balance of an account.
+    pub fn deal(&self, account: Address, balance: U256) -> Option<Transaction> {
+        self.cheat_call(DEAL, vec![Value::Address(account), Value::Uint(balance, 256)])
+    }
+
+    /// Whether the search may give ether to the senders of a test's world. Where the code reads the balances of other accounts
+    /// they keep theirs, since a check may count on them.
+    pub fn may_deal(&self) -> bool {
+        let programs = self.code.iter().map(|id| self.programs.get(*id));
+        let mut outside_test = programs.filter(|program| Some(program.contract) != self.suite);
+        self.suite.is_some() && !outside_test.any(|program| program.has_opcode(opcode::BALANCE))
     }
 
     /// A marker step that names the test from which the surrounding steps were recorded.

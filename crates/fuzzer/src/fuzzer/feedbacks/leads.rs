@@ -4,14 +4,14 @@ use crate::fuzzer::{
     facts::{Facts, Feedback},
     feedbacks::{callback_candidate::CallbackCandidate, rerun::Rerun, unpaid::UnpaidCall},
 };
-use alloy_primitives::Address;
-use bellwether_evm::evm::{BlockVisit, Failure, FailureKind, Unpaid};
+use alloy_primitives::{Address, U256};
+use bellwether_evm::evm::{BlockVisit, Failure, FailureKind, Status, Unpaid};
 use bellwether_oracle::attack::effects::{is_user, sends_ether};
 use bellwether_search::corpus::State;
 use bellwether_world::{
     harness::HarnessKind,
     input::{CallId, CallTable, InstanceId, Origin, Transaction},
-    world::is_actor,
+    world::{INITIAL_BALANCE, is_actor},
 };
 use revm::bytecode::opcode;
 use std::{
@@ -28,6 +28,8 @@ pub(crate) struct Leads {
     pub(crate) callback_candidates: Rerun<CallbackCandidate>,
     /// Transactions in which a contract lacks ether, to be rerun after a deposit.
     pub(crate) unpaid: Rerun<UnpaidCall>,
+    /// Transactions whose sender lacks their ether, each with the state before it.
+    pub(crate) unfunded: Rerun<(Arc<State>, Transaction)>,
     /// Calls that ran new code and passed gas on or read it, each with the state before it.
     pub(crate) gas_readers: Vec<(Arc<State>, Transaction)>,
     /// For each function of the contract's instances, the latest call that moved funds on a new path, with the state before it. A user's call is
@@ -43,6 +45,9 @@ impl Feedback for Leads {
         let (calls, observation) = (&session.harness.calls, facts.observation());
         self.record_codeless(facts);
         self.record_unpaid(observation.unpaid, state, transaction, calls, max_depth, novelty.new_path);
+        if facts.outcome.status == Status::Refused {
+            self.record_unfunded(facts);
+        }
         if facts.succeeded() {
             self.record_gas_reader(facts);
             self.record_payment(facts);
@@ -55,13 +60,30 @@ impl Leads {
     pub(crate) fn clear(&mut self) {
         self.callback_candidates.take();
         self.unpaid.take();
+        self.unfunded.take();
         self.gas_readers.clear();
         self.payments.clear();
     }
 
     /// Whether there is a lead for an attack.
     pub(crate) fn is_waiting(&self) -> bool {
-        self.callback_candidates.is_waiting() || self.unpaid.is_waiting() || !self.gas_readers.is_empty()
+        self.callback_candidates.is_waiting()
+            || self.unpaid.is_waiting()
+            || self.unfunded.is_waiting()
+            || !self.gas_readers.is_empty()
+    }
+
+    fn record_unfunded(&mut self, facts: &Facts<'_>) {
+        let Facts { session, state, transaction, .. } = *facts;
+        let balance = state.snapshot.balance(transaction.sender);
+        let lacks_ether = balance < transaction.value && balance < INITIAL_BALANCE / U256::from(2);
+        if lacks_ether
+            && session.harness.calls.function(transaction.call).is_payable()
+            && !state.snapshot.has_code(transaction.sender)
+            && session.harness.may_deal()
+        {
+            self.unfunded.record(transaction.call, false, |_| Some((state.clone(), transaction.clone())));
+        }
     }
 
     fn record_payment(&mut self, facts: &Facts<'_>) {

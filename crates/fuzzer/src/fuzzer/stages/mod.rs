@@ -8,6 +8,7 @@ mod call_from_state;
 mod confirm_states;
 mod constructor;
 mod counters;
+mod deal;
 mod deploy;
 mod earnings;
 mod extensions;
@@ -95,19 +96,10 @@ impl Stages {
             ("walk", Box::new(walk::Walk::of(calls))),
         ];
         table.retain(|(name, _)| cx.uses(name));
-        let mut stages = Self::of(table);
+        let scheduler = Scheduler::new(table.iter().map(|(_, stage)| stage.is_solver()));
+        let mut stages = Self { table, scheduler };
         stages.join(&cx.session);
         stages
-    }
-
-    fn of(table: Vec<(&'static str, Box<dyn Stage>)>) -> Self {
-        Self { scheduler: Scheduler::new(table.iter().map(|(_, stage)| stage.is_solver())), table }
-    }
-
-    /// Switches off the stages of this name, before the first step.
-    pub(super) fn remove(&mut self, name: &str) {
-        self.table.retain(|(own, _)| *own != name);
-        *self = Self::of(std::mem::take(&mut self.table));
     }
 
     /// Whether the stage of this name holds tests that have not run yet.
@@ -146,11 +138,10 @@ impl Stages {
 
     /// The priority of the most urgent stage. Code of an earlier build has none.
     pub(super) fn priority(&self, cx: &Context) -> Priority {
-        let priorities = self.table.iter().map(|(_, stage)| stage.priority(cx));
-        priorities
-            .min()
-            .filter(|_| !cx.session.is_outdated && !cx.session.settings.replays_only)
-            .unwrap_or(Priority::Search)
+        if cx.session.is_outdated || cx.session.settings.replays_only {
+            return Priority::Search;
+        }
+        self.table.iter().map(|(_, stage)| stage.priority(cx)).min().unwrap_or(Priority::Search)
     }
 
     /// The index of the stage with the most urgent of the tests that have not run, or of the deployment that they need.

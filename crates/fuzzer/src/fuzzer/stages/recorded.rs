@@ -93,7 +93,7 @@ impl FromRecording {
                 }
                 SeedStep::Fixed(step) => {
                     budget.spend();
-                    let Some(next) = repetition.cheat(cx, executor, &seed.name, step.clone()) else { break };
+                    let Some(next) = repetition.cheat(cx, executor, Some(&seed.name), step.clone()) else { break };
                     Some(next)
                 }
             };

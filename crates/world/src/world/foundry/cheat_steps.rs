@@ -23,12 +23,13 @@ pub enum CheatStep {
 }
 
 pub(crate) const MARK: &str = "label(address,string)";
+pub(crate) const DEAL: &str = "deal(address,uint256)";
 pub const DEPLOY: &str = "deployCode(string,bytes,uint256)";
 
 const STEPS: [(&str, CheatStep); 11] = [
     (MARK, CheatStep::Mark),
     (DEPLOY, CheatStep::Deploy),
-    ("deal(address,uint256)", CheatStep::Deal),
+    (DEAL, CheatStep::Deal),
     ("store(address,bytes32,bytes32)", CheatStep::Store),
     ("etch(address,bytes)", CheatStep::Etch),
     ("mockCall(address,bytes,bytes)", CheatStep::Mock),

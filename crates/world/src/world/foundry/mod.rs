@@ -19,9 +19,9 @@ mod symbolic;
 mod targets;
 
 pub use after_test::as_forge_calls;
-pub(crate) use cheat_steps::MARK;
 pub(super) use cheat_steps::instance as cheatcode_instance;
 pub use cheat_steps::{CheatStep, DEPLOY};
+pub(crate) use cheat_steps::{DEAL, MARK};
 pub use foreign_code::may_cheat;
 pub(super) use instances::{Instances, artifact, fitting};
 pub use made::SetUpWorld;
