@@ -7,6 +7,7 @@ mod edit;
 mod enable;
 mod forward;
 mod model;
+mod reenter;
 mod rewire;
 mod setup;
 mod store;

@@ -1,6 +1,6 @@
 //! The state of a [`Chain`], and the calls that advance it.
 
-use crate::fuzzer::{budget::TransactionBudget, context::Context, pick};
+use crate::fuzzer::{budget::TransactionBudget, context::Context, effort::Effort, pick};
 use bellwether_evm::evm::{Executor, Outcome};
 use bellwether_search::{corpus::State, search::KeepState};
 use bellwether_world::{
@@ -106,6 +106,27 @@ impl<'a, 'b> Chain<'a, 'b> {
         let last = self.renaming.apply(last, &self.cx.generator, &self.cx.feedbacks.guards);
         let last = pick::again(last, &mut self.cx.rng);
         let _ = self.call(last, &Path::default(), &[]);
+    }
+
+    /// Repeats the last step without its wait, for as long as it changes something and at most this often.
+    pub(crate) fn repeat_last_step(&mut self, times: usize) {
+        let Some((_, last)) = self.state.own_step() else { return };
+        let call = Transaction { env: EnvStep::default(), ..last.call.clone() };
+        for _ in 0..times {
+            let Some((true, Some(next))) = self.run(&call) else { return };
+            if next.own_step().is_none_or(|(_, step)| step.writes.is_empty()) {
+                return;
+            }
+            self.state = next;
+        }
+    }
+
+    /// Shows a call to the oracles, and keeps nothing of it.
+    pub(super) fn judge(&mut self, call: &Transaction) {
+        if !self.is_spent() {
+            self.budget.spend();
+            self.cx.run_and_judge(Effort::Usual, self.executor, &self.state, call);
+        }
     }
 
     /// Runs a call in detail, only for the executor's observation.

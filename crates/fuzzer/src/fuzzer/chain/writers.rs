@@ -125,7 +125,11 @@ impl Chain<'_, '_> {
     }
 
     /// A writer's call with the keys of the demanded place, and the fields that have to keep those.
-    fn aimed(&mut self, writer: &Example, Demand { place, reader, .. }: Demand<'_>) -> (Transaction, Vec<Field>) {
+    pub(super) fn aimed(
+        &mut self,
+        writer: &Example,
+        Demand { place, reader, .. }: Demand<'_>,
+    ) -> (Transaction, Vec<Field>) {
         // A transfer writes two entries of one mapping.
         let entries = writer.step.writes.iter().filter(|written| written.variable == place.variable);
         let written = entries.choose(&mut self.cx.rng).or_else(|| writer.step.write_to(place.variable));

@@ -6,19 +6,22 @@ use crate::fuzzer::{
     budget::TransactionBudget,
     chain::{Chain, Demand},
     context::Context,
+    feedbacks::examples::Example,
     goals::evaluations::Evaluation,
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::Executor;
+use bellwether_search::corpus::State;
 use bellwether_world::{
+    harness::HarnessKind,
     input::{CallId, EnvStep},
-    world::repair::{Goal, Path},
+    world::repair::{Goal, Path, Place},
 };
 use rand::{
     RngExt,
     seq::{IndexedRandom, IteratorRandom},
 };
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::Arc};
 
 /// The most writers that one attempt adds. Heuristic.
 const MAX_WRITERS: u32 = 3;
@@ -26,6 +29,11 @@ const MAX_WRITERS: u32 = 3;
 const EVALUATIONS: u32 = 3;
 /// How much likelier a writer of the check's own variables is than one of those that only its function reads. Heuristic.
 const CHECKED_WEIGHT: u32 = 4;
+/// The writers that a user tries from inside one call. Heuristic.
+const REENTRIES: u32 = 2;
+/// One in this many successful calls is repeated, and at most this often. Heuristics.
+const REPEAT_INTERVAL: u32 = 12;
+const MAX_REPEATS: usize = 32;
 
 pub(super) struct Slice;
 
@@ -74,7 +82,8 @@ fn explore(chain: &mut Chain<'_, '_>, evaluation: &Evaluation) {
     }
 }
 
-fn call_writer(chain: &mut Chain<'_, '_>, evaluation: &Evaluation) -> bool {
+/// A known call that writes something which the evaluation has read, and that place.
+fn pick_writer<'e>(chain: &mut Chain<'_, '_>, evaluation: &'e Evaluation) -> Option<(Example, &'e Place)> {
     let Context { feedbacks, goals, generator, rng, .. } = &mut *chain.cx;
     let (examples, frontier) = (&feedbacks.examples, &goals.frontier);
     // Most functions read the owner and the addresses of dependencies, and few checks depend on those.
@@ -94,10 +103,14 @@ fn call_writer(chain: &mut Chain<'_, '_>, evaluation: &Evaluation) -> bool {
         examples.reliability(**function)
             * if frontier.checked_functions.contains(function) { CHECKED_WEIGHT } else { 1 }
     };
-    let Ok(&&function) = Vec::from_iter(functions).choose_weighted(rng, weight) else { return false };
+    let function = **Vec::from_iter(functions).choose_weighted(rng, weight).ok()?;
     let written = reads.into_iter().filter(|place| examples.writers(place.variable).contains(&function));
-    let Some(place) = written.choose(rng) else { return false };
-    let Some(writer) = examples.write_of(function, place.variable, rng) else { return false };
+    let place = written.choose(rng)?;
+    Some((examples.write_of(function, place.variable, rng)?, place))
+}
+
+fn call_writer(chain: &mut Chain<'_, '_>, evaluation: &Evaluation) -> bool {
+    let Some((writer, place)) = pick_writer(chain, evaluation) else { return false };
     let distance = place.value_in(&chain.state.snapshot).max(U256::ONE);
     if chain.change_by(&writer, Demand { place, reader: &evaluation.call, distance }, 1) {
         return true;
@@ -119,12 +132,39 @@ fn evaluate(chain: &mut Chain<'_, '_>, evaluation: &Evaluation) {
     }
     for _ in 0..EVALUATIONS {
         chain.state = before.clone();
-        let _ = chain.call(call.clone(), &Path::default(), &[]);
+        let has_succeeded = chain.call(call.clone(), &Path::default(), &[]).is_ok();
+        if has_succeeded && chain.cx.session.harness.kind() == HarnessKind::Contract {
+            abuse_last_step(chain, &before, evaluation);
+        }
         if chain.cx.rng.random() || !chain.vary_account(&mut call) {
             chain.vary(&mut call);
         }
     }
     if chain.cx.rng.random_ratio(2, 3) {
         chain.state = before;
+    }
+}
+
+/// Re-enters the call that has just evaluated the check, or repeats it. No distance leads to either: a claim that can be made
+/// twice looks like any other until the sum passes its limit.
+fn abuse_last_step(chain: &mut Chain<'_, '_>, before: &Arc<State>, evaluation: &Evaluation) {
+    let after = chain.state.clone();
+    let Some((_, step)) = after.own_step() else { return };
+    let call = &step.call;
+    if Arc::ptr_eq(before, &after) || !call.is_plain() {
+        return;
+    }
+    if let Some(user) = chain.called_user() {
+        chain.state = before.clone();
+        for _ in 0..REENTRIES {
+            if let Some((writer, place)) = pick_writer(chain, evaluation) {
+                chain.reenter(user, &writer, Demand { place, reader: call, distance: U256::ONE });
+            }
+        }
+        chain.state = after.clone();
+    }
+    if chain.cx.rng.random_ratio(1, REPEAT_INTERVAL) {
+        chain.repeat_last_step(MAX_REPEATS);
+        chain.state = after;
     }
 }
