@@ -56,19 +56,6 @@ fn accounts_are_added_while_a_count_rises() {
     }
 }
 
-#[test]
-fn a_user_calls_a_writer_of_a_check_from_inside_a_refund() {
-    let source = "contract C { mapping(bytes32 => uint256) supply; mapping(bytes32 => mapping(address => uint256)) held;
-        /// #if_succeeds supply[id] >= old(supply[id]) + count;
-        function buy(uint256 count, bytes32 id) external payable { require(count > 0 && count < 100 && msg.value >= count);
-            supply[id] += count; held[id][msg.sender] += count;
-            (bool ok,) = msg.sender.call{value: msg.value - count}(''); require(ok); }
-        function sell(uint256 code, bytes32 id, uint256 count) external { require(code == 0x5e11 * uint256(uint160(address(this))));
-            require(count > 0); supply[id] -= count; held[id][msg.sender] -= count; } }";
-    let finding = only_failure(source, "", 10_000);
-    assert!(finding.sequence.transactions.last().unwrap().calls_back(), "{}", finding.message);
-}
-
 const TILL: &str = "contract C { bool transient isFree;
     function tryOut() external { isFree = true; /* clear */ }
     function buy(uint8 n) external view { assert(!isFree || n != 7); } }";

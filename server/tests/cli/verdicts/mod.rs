@@ -11,4 +11,5 @@ mod marks;
 mod namesakes;
 mod plain;
 mod replays;
+mod slices;
 mod upgrades;
