@@ -6,16 +6,13 @@
 
 use crate::{
     copy::{ProjectCopy, results_in},
-    process::own_time,
-    tools::forget_failures,
+    tools::{forget_failures, output_by_cpu_time, read_report},
 };
 use serde_json::Value;
 use std::{
     collections::BTreeMap,
-    fs,
-    io::Read,
     path::Path,
-    process::{Command, Output, Stdio},
+    process::{Command, Output},
 };
 
 pub(crate) const HEADER: &str = "\
@@ -23,6 +20,8 @@ pub(crate) const HEADER: &str = "\
 |---|---:|---:|---:|---:|---:|---:|---:|";
 /// The length of forge's sequences. Its default of 500 would leave few of them.
 const DEPTH: u64 = 100;
+/// The CPU time after which a run counts as stuck.
+const MAX_SECONDS: f64 = 3_600.0;
 
 pub(crate) struct Comparison<'a> {
     pub(crate) copy: &'a ProjectCopy,
@@ -105,12 +104,7 @@ impl Comparison<'_> {
         let mut fuzz = Command::new(self.binary);
         fuzz.current_dir(&self.copy.root).args(["fuzz", "--trust", "--workers=1", "--format=json", limit]);
         let (output, seconds) = timed(fuzz.args(["--contract", self.contract, &format!("--seed={seed}")]));
-        let report = serde_json::from_slice(&output.stdout);
-        (
-            report
-                .unwrap_or_else(|_| panic!("bellwether wrote no report: {}", String::from_utf8_lossy(&output.stderr))),
-            seconds,
-        )
+        (read_report(&output), seconds)
     }
 
     fn forge(&self, seed: u64, runs: u64) -> (BTreeMap<String, Value>, f64) {
@@ -133,12 +127,8 @@ impl Comparison<'_> {
 
 /// The output and the CPU seconds of a command, without those of its compilers.
 fn timed(command: &mut Command) -> (Output, f64) {
-    let (errors, mut stdout) = (tempfile::NamedTempFile::new().unwrap(), Vec::new());
-    let mut child = command.stdout(Stdio::piped()).stderr(errors.reopen().unwrap()).spawn().unwrap();
-    child.stdout.take().unwrap().read_to_end(&mut stdout).unwrap();
-    // The process has ended, and keeps its entry in `/proc` until it is waited for.
-    let seconds = own_time(child.id()).as_secs_f64();
-    (Output { status: child.wait().unwrap(), stdout, stderr: fs::read(errors.path()).unwrap() }, seconds)
+    let (output, clock) = output_by_cpu_time(command, MAX_SECONDS, "KILL");
+    (output, clock.total())
 }
 
 /// The seconds of a test, which forge writes like `1s 5ms 707µs`.

@@ -1,20 +1,19 @@
-//! Runs one harness under each tool, with one thread.
+//! Runs one harness under Bellwether, or a test contract under forge, with one thread.
 
-use crate::{copy::ProjectCopy, forge::forge, process::own_time};
+use crate::{copy::ProjectCopy, cpu_clock::CpuClock};
 use serde_json::Value;
 use std::{
-    collections::BTreeSet,
-    env, fs,
-    io::{BufRead, BufReader},
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    io::Read,
     path::Path,
     process::{Command, Output, Stdio},
     thread,
-    time::Duration,
+    time::{Duration, Instant},
 };
 
-/// A run by CPU time ends after this many times its seconds on the clock, as it does outside Linux.
-const MAX_SLOWDOWN: u64 = 8;
-const POLL: Duration = Duration::from_millis(20);
+/// The `--seconds` of a run that is interrupted after its CPU time.
+const UNLIMITED: u64 = 1_000_000;
 
 /// One harness with one seed.
 pub(crate) struct Attempt<'a> {
@@ -35,10 +34,14 @@ pub(crate) struct Run {
     /// Calls of targets in `seconds`, without those of invariants.
     pub(crate) calls: u64,
     pub(crate) seconds: f64,
-    /// All of Bellwether's transactions.
-    pub(crate) transactions: u64,
+}
+
+/// A run that is limited by CPU time.
+pub(crate) struct Timeline {
+    /// The names of the checks that fail, each with the CPU seconds since the process started.
+    pub(crate) failures: BTreeMap<String, f64>,
     /// The branches of the harness that Bellwether has covered.
-    pub(crate) branches: u64,
+    pub(crate) branches: Option<u64>,
 }
 
 impl<'a> Attempt<'a> {
@@ -51,23 +54,32 @@ impl<'a> Attempt<'a> {
 
     /// Also returns the number of tests.
     pub(crate) fn bellwether(&self, binary: &Path) -> (Run, u64) {
-        self.read_report(&self.fuzz(binary, self.seconds).output().unwrap())
+        let report = read_report(&self.fuzz(binary, self.seconds).output().unwrap());
+        let tests = self.shared_tests(&report);
+        let broken = tests.iter().filter(|test| test["status"] == "failed").map(|test| name_of(test)).collect();
+        let invariants = tests.iter().filter(|test| test["signature"].as_str().is_some_and(|it| it.ends_with("()")));
+        let checks: u64 = invariants.filter_map(|test| test["runs"].as_u64()).sum();
+        let calls = report["executions"].as_u64().unwrap().saturating_sub(checks);
+        (Run { broken, calls, seconds: elapsed(&report).as_secs_f64() }, tests.len() as u64)
     }
 
-    /// Interrupts the run once it has had its seconds of CPU time, without solc's. The `stages` are switched off.
-    pub(crate) fn bellwether_by_cpu_time(&self, binary: &Path, stages: &str) -> Run {
-        let mut fuzz = self.fuzz(binary, MAX_SLOWDOWN * self.seconds);
-        fuzz.env("BELLWETHER_WITHOUT_STAGES", stages).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let child = fuzz.spawn().unwrap();
-        let process = child.id();
-        let output = thread::spawn(|| child.wait_with_output().unwrap());
-        while !output.is_finished() && own_time(process) < Duration::from_secs(self.seconds) {
-            thread::sleep(POLL);
+    /// Interrupts the run once it has had its seconds of CPU time. The `stages` are switched off.
+    pub(crate) fn timeline(&self, binary: &Path, stages: &str) -> Timeline {
+        let mut fuzz = self.fuzz(binary, UNLIMITED);
+        let (output, clock) =
+            output_by_cpu_time(fuzz.env("BELLWETHER_WITHOUT_STAGES", stages), self.seconds as f64, "INT");
+        let ended = Instant::now();
+        let report = read_report(&output);
+        // The search began no later than this.
+        let start = ended - elapsed(&report);
+        let findings = report["findings"].as_array().unwrap();
+        let mut failures = BTreeMap::new();
+        for test in self.shared_tests(&report).into_iter().filter(|test| test["status"] == "failed") {
+            let finding = findings.iter().find(|finding| finding["id"] == test["finding"]);
+            let finding = finding.unwrap_or_else(|| panic!("the report lacks the finding of {test}"));
+            failures.insert(name_of(test), clock.at(start + elapsed(finding)));
         }
-        if !output.is_finished() {
-            Command::new("kill").args(["-INT", &process.to_string()]).status().unwrap();
-        }
-        self.read_report(&output.join().unwrap()).0
+        Timeline { failures, branches: report["contracts"][0]["branches"]["covered"].as_u64() }
     }
 
     fn fuzz(&self, binary: &Path, seconds: u64) -> Command {
@@ -78,27 +90,15 @@ impl<'a> Attempt<'a> {
         fuzz
     }
 
-    fn read_report(&self, output: &Output) -> (Run, u64) {
-        let report: Value = serde_json::from_slice(&output.stdout)
-            .unwrap_or_else(|_| panic!("bellwether wrote no report: {}", String::from_utf8_lossy(&output.stderr)));
+    /// The tests that the other tools run too. forge does not run the Echidna properties that a test contract inherits.
+    fn shared_tests<'r>(&self, report: &'r Value) -> Vec<&'r Value> {
         let contracts = report["contracts"].as_array().into_iter().flatten();
-        let tests = Vec::from_iter(contracts.filter_map(|it| it["tests"].as_array()).flatten());
+        let mut tests = Vec::from_iter(contracts.filter_map(|contract| contract["tests"].as_array()).flatten());
+        if self.config.is_none() {
+            tests.retain(|test| ["invariant", "test"].iter().any(|prefix| name_of(test).starts_with(prefix)));
+        }
         assert!(!tests.is_empty(), "{} has no tests: {}", self.contract, report["errors"]);
-        // forge does not run the Echidna properties that a test contract inherits.
-        let is_shared =
-            |name: &&str| self.config.is_some() || name.starts_with("invariant") || name.starts_with("test");
-        let failed = tests.iter().filter(|test| test["status"] == "failed");
-        let broken = failed.filter_map(|test| test["name"].as_str()).filter(is_shared).map(str::to_owned).collect();
-        let count = tests.iter().filter_map(|test| test["name"].as_str()).filter(is_shared).count();
-        let invariants = tests.iter().filter(|test| test["signature"].as_str().is_some_and(|it| it.ends_with("()")));
-        let checks: u64 = invariants.filter_map(|test| test["runs"].as_u64()).sum();
-        let transactions = report["executions"].as_u64().unwrap();
-        let branches = report["contracts"][0]["branches"]["covered"].as_u64().unwrap_or_default();
-        let seconds = report["elapsed_ms"].as_f64().unwrap() / 1000.0;
-        (
-            Run { broken, calls: transactions.saturating_sub(checks), seconds, transactions, branches },
-            count.max(1) as u64,
-        )
+        tests
     }
 
     /// forge runs one campaign for each test, so the tests share the time. Only invariants that hold count for its speed.
@@ -126,35 +126,36 @@ impl<'a> Attempt<'a> {
         }
         run
     }
+}
 
-    pub(crate) fn recon(&self, executable: &Path) -> Run {
-        let (corpus, with_forge) = (tempfile::tempdir().unwrap(), self.copy.forge());
-        let (forge, path) = (forge(), env::var_os("PATH").unwrap_or_default());
-        let path = env::join_paths(forge.parent().map(Path::to_owned).into_iter().chain(env::split_paths(&path)));
-        let mut recon = Command::new(executable);
-        recon.envs(with_forge.get_envs().filter_map(|(name, value)| Some((name, value?)))).env("PATH", path.unwrap());
-        recon.current_dir(&self.copy.root).args([
-            "fuzz",
-            ".",
-            "--workers=1",
-            "--shrink-limit=0",
-            "--test-limit=1000000000",
-        ]);
-        recon.args(["--contract", self.contract, &format!("--seed={}", self.seed)]);
-        recon.args(self.config.map(|file| format!("--config={file}"))).arg("--corpus-dir").arg(corpus.path());
-        let spawned = recon.stdout(Stdio::piped()).spawn();
-        let mut child = spawned.unwrap_or_else(|error| panic!("{}: {error}; give --recon", executable.display()));
-        let mut lines = BufReader::new(child.stdout.take().unwrap()).lines().map_while(Result::ok);
-        assert!(lines.any(|line| line.contains("Starting fuzzing campaign")), "Recon did not run {}", self.contract);
-        let failed = |line: String| {
-            Some(line.strip_suffix(" falsified!")?.rsplit_once("Test ")?.1.split('(').next()?.to_owned())
-        };
-        let reader = thread::spawn(move || lines.filter_map(failed).collect());
-        // Its own `--timeout` does not end a campaign in which a property still holds.
-        thread::sleep(Duration::from_secs(self.seconds));
-        child.kill().and_then(|()| child.wait()).unwrap();
-        Run { broken: reader.join().unwrap(), ..Run::default() }
-    }
+/// Runs a command until it ends, and sends it the signal after its seconds of CPU time.
+pub(crate) fn output_by_cpu_time(command: &mut Command, seconds: f64, signal: &str) -> (Output, CpuClock) {
+    let errors = tempfile::NamedTempFile::new().unwrap();
+    let mut child = command.stdout(Stdio::piped()).stderr(errors.reopen().unwrap()).spawn().unwrap();
+    let mut pipe = child.stdout.take().unwrap();
+    let reader = thread::spawn(move || {
+        let mut stdout = Vec::new();
+        pipe.read_to_end(&mut stdout).unwrap();
+        stdout
+    });
+    // An ended process keeps its entry in `/proc` until it is waited for.
+    let clock = CpuClock::follow(&child, seconds, signal, || reader.is_finished());
+    let status = child.wait().unwrap();
+    (Output { status, stdout: reader.join().unwrap(), stderr: fs::read(errors.path()).unwrap() }, clock)
+}
+
+pub(crate) fn read_report(output: &Output) -> Value {
+    serde_json::from_slice(&output.stdout)
+        .unwrap_or_else(|_| panic!("bellwether wrote no report: {}", String::from_utf8_lossy(&output.stderr)))
+}
+
+/// The time of a report or a finding since the search began.
+fn elapsed(item: &Value) -> Duration {
+    Duration::from_millis(item["elapsed_ms"].as_u64().unwrap())
+}
+
+fn name_of(test: &Value) -> String {
+    test["name"].as_str().unwrap().to_owned()
 }
 
 /// Deletes the counterexamples that forge would replay first.
