@@ -194,3 +194,13 @@ fn the_earlier_calls_that_a_target_needs_are_found_first() {
     let [without, with] = transactions_to(&source, 4);
     assert!(3 * with < 2 * without, "medians: {with} with lookahead, {without} without");
 }
+
+#[test]
+fn a_check_that_another_fuzzer_has_broken_is_closed() {
+    let harness = harness("contract A { function f(uint256 x) external pure { assert(x != 9_876_543); } }");
+    let session = session(&harness, Targets::default(), Techniques::default(), 1_000);
+    let mut second = Fuzzer::new(session, 1);
+    assert!(second.has_open_check());
+    second.run(&mut harness.executor(), 0, 0, &|| false);
+    assert!(!second.has_open_check());
+}

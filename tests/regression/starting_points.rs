@@ -165,3 +165,23 @@ contract Deploy {
     std::assert_matches!(messages[..], [only] if only.ends_with("Deploy.run(), open(), pass()"));
     red_then_green(&place, &found[0], ("src/Gate.sol", source));
 }
+
+#[test]
+fn a_sender_that_the_test_left_without_ether_gets_it_in_the_regression_test() {
+    let source = "pragma solidity ^0.8.20;
+        contract Gate { bytes32 seal; address keeper;
+            constructor(address keeper_) { keeper = keeper_; }
+            function pay() external payable {
+                require(seal == sha256('x') && msg.sender == keeper);
+                assert(msg.value < 1 ether); } }";
+    let test = "pragma solidity ^0.8.20;
+        import '../src/Gate.sol';
+        interface Cheats { function store(address, bytes32, bytes32) external; }
+        contract GateTest { Gate gate; address keeper = address(bytes20(keccak256('keeper')));
+            function setUp() public { gate = new Gate(keeper);
+                Cheats(0x7109709ECfa91a80626fF3989D68f67F5b1DD12D).store(address(gate), 0, sha256('x')); }
+            function test_nothing() public {} }";
+    let place = Workplace::of_files([FOUNDRY, ("src/Gate.sol", source), ("test/Gate.t.sol", test)]);
+    let found = assertions(&place, "Gate");
+    red_then_green(&place, &found[0], ("src/Gate.sol", source));
+}

@@ -22,6 +22,7 @@ mod pick;
 mod progress;
 mod properties;
 mod receive;
+mod reentrant;
 mod repetition;
 mod reuse;
 mod runner;

@@ -1,6 +1,6 @@
 //! The state of a [`Chain`], and the calls that advance it.
 
-use crate::fuzzer::{budget::TransactionBudget, context::Context, effort::Effort, pick};
+use crate::fuzzer::{budget::TransactionBudget, context::Context, pick, reentrant::run_reentrant};
 use bellwether_evm::evm::{Executor, Outcome};
 use bellwether_search::{corpus::State, search::KeepState};
 use bellwether_world::{
@@ -121,11 +121,10 @@ impl<'a, 'b> Chain<'a, 'b> {
         }
     }
 
-    /// Shows a call to the oracles, and keeps nothing of it.
-    pub(super) fn judge(&mut self, call: &Transaction) {
+    /// Runs a call with a callback. The chain stays where it is.
+    pub(super) fn try_reentrant(&mut self, call: Transaction) {
         if !self.is_spent() {
-            self.budget.spend();
-            self.cx.run_and_judge(Effort::Usual, self.executor, &self.state, call);
+            run_reentrant(self.cx, self.executor, &self.state, call, self.budget);
         }
     }
 

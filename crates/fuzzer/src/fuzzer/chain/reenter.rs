@@ -28,6 +28,6 @@ impl Chain<'_, '_> {
             self.vary_amount(&mut inner, None);
         }
         let callback = Callback::new(user, CallbackAction::Call(Box::new(inner)));
-        self.judge(&Transaction { callback: Some(Box::new(callback)), ..demand.reader.clone() });
+        self.try_reentrant(Transaction { callback: Some(Box::new(callback)), ..demand.reader.clone() });
     }
 }

@@ -67,10 +67,7 @@ impl Leads {
 
     /// Whether there is a lead for an attack.
     pub(crate) fn is_waiting(&self) -> bool {
-        self.callback_candidates.is_waiting()
-            || self.unpaid.is_waiting()
-            || self.unfunded.is_waiting()
-            || !self.gas_readers.is_empty()
+        self.callback_candidates.is_waiting() || self.unpaid.is_waiting() || !self.gas_readers.is_empty()
     }
 
     fn record_unfunded(&mut self, facts: &Facts<'_>) {

@@ -4,7 +4,7 @@
 use super::repay::repay;
 use crate::fuzzer::{
     budget::TransactionBudget, context::Context, effort::Effort, feedbacks::callback_candidate::CallbackCandidate,
-    properties,
+    reentrant::run_reentrant,
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Executor, Observation, Status};
@@ -89,14 +89,14 @@ pub(super) fn answer(
         Transaction { callback, ..transaction.clone() }
     };
     let is_loan = wants_code && !goes_on;
-    goes_on |= callback_call(cx, executor, &state, reacting(CallbackAction::Repeat), budget);
+    goes_on |= run_reentrant(cx, executor, &state, reacting(CallbackAction::Repeat), budget);
     let mut repaid = None;
     for (at, call) in calls.iter().chain(&payments).enumerate() {
         if goes_on && at >= calls.len() {
             break;
         }
         let attempt = reacting(CallbackAction::Call(Box::new(call.clone())));
-        if callback_call(cx, executor, &state, attempt.clone(), budget) {
+        if run_reentrant(cx, executor, &state, attempt.clone(), budget) {
             goes_on = true;
             repaid = is_loan.then_some(attempt);
         }
@@ -108,7 +108,7 @@ pub(super) fn answer(
     let Some(repaid) = repaid else { return };
     for call in calls {
         let both = Vec::from_iter(std::iter::once(call).chain(repaid.callback_calls().cloned()));
-        callback_call(cx, executor, &state, repaid.with_callback_calls(both.into_iter()), budget);
+        run_reentrant(cx, executor, &state, repaid.with_callback_calls(both.into_iter()), budget);
     }
 }
 
@@ -130,63 +130,6 @@ fn follow(
         state = cx.execute(executor, &state, call, KeepState::Yes, budget).next.unwrap_or(state);
     }
     state
-}
-
-/// Runs a transaction with a reentrant callback. Returns whether it succeeds.
-fn callback_call(
-    cx: &mut Context,
-    executor: &mut Executor,
-    state: &Arc<State>,
-    transaction: Transaction,
-    budget: &mut TransactionBudget<'_>,
-) -> bool {
-    if budget.is_spent() {
-        return false;
-    }
-    budget.spend();
-    let Some(outcome) = cx.run_and_judge(Effort::Usual, executor, state, &transaction) else { return false };
-    properties::record(cx, executor, state, &transaction, &outcome);
-    // The re-entered function may owe more ether than the contract has.
-    let calls = &cx.session.harness.calls;
-    cx.feedbacks.leads.record_unpaid(
-        executor.observation().unpaid,
-        state,
-        &transaction,
-        calls,
-        cx.store.max_depth,
-        false,
-    );
-    if cx.session.coverage.would_grow(executor.observation()) {
-        search_call_back(cx, executor, state, transaction, budget);
-    }
-    outcome.status == Status::Success
-}
-
-/// Adds a reentrant transaction to the corpus if it covers code that needs reentrancy, so that the search mutates the
-/// callback's arguments too. The callback first runs alone, to cover the code that is reachable without reentrancy.
-fn search_call_back(
-    cx: &mut Context,
-    executor: &mut Executor,
-    state: &Arc<State>,
-    transaction: Transaction,
-    budget: &mut TransactionBudget<'_>,
-) {
-    if let Some(alone) = transaction.callback_call().filter(|_| !budget.is_spent()).cloned() {
-        cx.execute(
-            executor,
-            state,
-            Transaction { gas_limit: None, callback: None, ..alone },
-            KeepState::IfNewPath,
-            budget,
-        );
-    }
-    if !budget.is_spent() {
-        budget.spend();
-        cx.run_and_judge(Effort::Usual, executor, state, &transaction);
-        if cx.session.coverage.would_grow(executor.observation()) && !budget.is_spent() {
-            cx.execute(executor, state, transaction, KeepState::IfNewPath, budget);
-        }
-    }
 }
 
 /// Runs the transaction with a callee that accepts. While it reverts, retries with the value that the callee's return

@@ -1,9 +1,7 @@
 //! Follows up the [`Leads`](crate::fuzzer::feedbacks::leads::Leads) of the last step as an attacker would: with a callback, with
-//! another account's deposit, with more ether, or with little gas.
+//! another account's deposit, or with little gas.
 
-use super::{
-    answer::answer, deal::deal_and_repeat, low_gas::limit_gas, pay_in::pay_in, scheduler::Claim, stage::Stage,
-};
+use super::{answer::answer, low_gas::limit_gas, pay_in::pay_in, scheduler::Claim, stage::Stage};
 use crate::fuzzer::{budget::TransactionBudget, context::Context};
 use bellwether_evm::evm::Executor;
 
@@ -19,8 +17,6 @@ impl Stage for Attack {
             answer(cx, executor, call, budget);
         } else if let Some(call) = cx.feedbacks.leads.unpaid.take() {
             pay_in(cx, executor, call, budget);
-        } else if let Some((state, call)) = cx.feedbacks.leads.unfunded.take() {
-            deal_and_repeat(cx, executor, state, call, budget);
         } else if let Some((state, call)) = cx.feedbacks.leads.gas_readers.pop() {
             limit_gas(cx, executor, &state, &call, budget);
         }

@@ -80,6 +80,7 @@ impl Stages {
             ("upgrade", Box::new(upgrade::Upgrade::default())),
             ("sign", Box::new(sign::Sign::of(cx))),
             ("attack", Box::new(attack::Attack)),
+            ("deal", Box::new(deal::Deal)),
             ("counters", Box::new(counters::Counters::of(cx))),
             ("batch", Box::new(batch::Batch::of(cx))),
             ("unusual-tokens", Box::new(unusual_tokens::UnusualTokens::of(cx))),
