@@ -10,7 +10,10 @@ use crate::{
     experiment::Asset,
 };
 use alloy_primitives::{Address, U256};
-use bellwether_world::{input::Transaction, world::ACTORS};
+use bellwether_world::{
+    input::Transaction,
+    world::{ACTORS, is_deployer},
+};
 
 pub(super) const HOLDER: Address = ACTORS[1].address;
 pub(super) const ATTACKERS: [Address; 2] = [ACTORS[2].address, ACTORS[3].address];
@@ -99,8 +102,30 @@ impl Base {
         !other.ledger.has_loss(&ATTACKERS) && other.ledger.entries().any(|(asset, ..)| is_taken(asset))
     }
 
+    /// The calls of a robbery, without needless ones. `root` is the history before all calls.
+    pub(super) fn essential_calls(&self, lab: &mut Lab<'_>, root: &History, robbery: &History) -> Vec<Transaction> {
+        match self.without_owner(lab, root, robbery) {
+            Some((base, robbery)) => base.shortened(lab, &robbery),
+            None => self.shortened(lab, robbery),
+        }
+    }
+
+    /// The base and the robbery without the owner's calls, if it needs none of them. A judge would take one that names an attacker
+    /// for aid, and the owner's deposit would cover the holder's loss.
+    fn without_owner(&self, lab: &mut Lab<'_>, root: &History, robbery: &History) -> Option<(Self, History)> {
+        let calls = self.history.calls();
+        let users_calls = without(&calls, |_, call| is_deployer(call.sender));
+        if users_calls.len() == calls.len() {
+            return None;
+        }
+        let history = root.replay(lab, &users_calls)?;
+        let base = Self::of(lab, history)?;
+        let end = base.history.replay(lab, &robbery.calls()[calls.len()..])?;
+        (end.steps.iter().all(|step| step.succeeded) && base.is_robbed(&end)).then_some((base, end))
+    }
+
     /// The calls of a robbery, without the attackers' needless ones.
-    pub(super) fn shortened(&self, lab: &mut Lab<'_>, robbery: &History) -> Vec<Transaction> {
+    fn shortened(&self, lab: &mut Lab<'_>, robbery: &History) -> Vec<Transaction> {
         let mut attack = robbery.calls().split_off(self.history.steps.len());
         for index in (0..attack.len()).rev() {
             let shorter = without(&attack, |at, _| at == index);

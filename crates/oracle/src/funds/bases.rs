@@ -71,6 +71,11 @@ impl Bases {
         }
     }
 
+    /// The history before all calls.
+    pub(super) fn root(&self) -> &History {
+        &self.root.history
+    }
+
     /// Those after which the holder can cash out.
     pub(super) fn paying(&self) -> impl Iterator<Item = &Arc<Start>> {
         self.starts.iter().filter(|start| start.base.pays_holder())

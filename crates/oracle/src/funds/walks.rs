@@ -149,7 +149,7 @@ fn theft(lab: &mut Lab<'_>, draw: &mut Draw, bases: &Bases, base: &Base, history
     for cash_out in [CashOut::IMPATIENT, CashOut::patient(history, enablers)] {
         end = cash_out.run(lab, &end, &attackers)?;
         if base.is_robbed(&end) {
-            return Some(Lead { kind: LeadKind::Theft, calls: base.shortened(lab, &end) });
+            return Some(Lead { kind: LeadKind::Theft, calls: base.essential_calls(lab, bases.root(), &end) });
         }
     }
     None

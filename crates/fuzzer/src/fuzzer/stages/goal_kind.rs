@@ -8,7 +8,7 @@ const DOUBLING_WORK: u64 = SECOND / 4;
 const MAX_DOUBLINGS: u64 = 4;
 /// The work after which the share of the funds has halved, and the least that they keep. Heuristics.
 const FUNDS_PATIENCE: u64 = 3 * SECOND;
-const LATER_FUNDS: u64 = 70;
+const LATER_FUNDS: u64 = 100;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum GoalKind {
@@ -54,7 +54,7 @@ impl GoalKind {
             Self::Checks | Self::Limit => 1_500,
             Self::Sequences => 2_000 << (spent / DOUBLING_WORK).min(MAX_DOUBLINGS),
             Self::Coverage | Self::ReplayForNewCheck => 1_000,
-            Self::Funds => fading(450),
+            Self::Funds => fading(800),
             Self::FundsAfterEdit => fading(2_000),
             Self::Upgrade => 450,
             Self::TestRuns => 600,
