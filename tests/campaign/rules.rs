@@ -254,10 +254,11 @@ fn a_new_function_keeps_each_account_whole_and_its_updates_in_order() {
         ("rebook(from);", "", "`debt[…]` is updated after each change of `points[…]`"),
         ("offers[from] == msg.sender", "offers[from] != address(0)", "a stranger cannot"),
     ] {
-        crate::support::search::assert_rate(1, 4, |seed| {
+        crate::support::search::assert_rate(3, 4, |seed| {
             let messages = Base { seed, ..LOCKUPS.clone() }.messages(&[(NEW, &HANDOVER.replace(old, new))]);
             // `settle` updates two variables, and each has a rule of its own.
             assert!(messages.iter().all(|it| it.contains(expected)), "{expected}: {messages:?}");
+            println!("{expected}, seed {seed}: {messages:?}");
             messages.into_iter().next()
         });
     }

@@ -5,6 +5,7 @@ use super::{
     builds::BuildPair,
     change::{BrokenRule, Change, ChangeKind},
     confirm::{Group, new_change},
+    consent::has_consent,
     edits::EditId,
     fixes::restores_simpler_rule,
     rules::{ContractRules, RuleId},
@@ -16,8 +17,7 @@ use bellwether_source::project::Level;
 use bellwether_testgen::Assertion;
 use bellwether_world::{
     harness::Harness,
-    input::{CallId, Sequence, Transaction},
-    world::STRANGER,
+    input::{CallId, Sequence},
 };
 use std::sync::Arc;
 
@@ -217,21 +217,6 @@ impl Replayer<'_> {
         self.runs += reader.runs();
         self.gas += reader.gas;
     }
-}
-
-/// Whether another new function has allowed a stranger's last call, as a request does that anyone may then fulfil. A request that
-/// names its recipient does not allow a stranger to take that recipient's place.
-pub(super) fn has_consent(builds: &BuildPair, harness: &Harness, sequence: &Sequence, last: &ObservedCall) -> bool {
-    let Some((_, earlier)) = sequence.transactions.split_last() else { return false };
-    let requests = Vec::from_iter(earlier.iter().filter(|call| builds.calls_new_function(harness, call)));
-    if requests.is_empty() {
-        return false;
-    }
-    let names_recipient = |call: &&Transaction| {
-        harness.senders().into_iter().any(|account| account != call.sender && call.names(account, &harness.calls))
-    };
-    let is_invited = earlier.iter().any(|call| call.names(STRANGER, &harness.calls));
-    is_invited || !requests.iter().all(names_recipient) || !last.moves_entry_to(STRANGER)
 }
 
 /// The assertions that the rule holds after the last call, and that the call writes what it writes now.

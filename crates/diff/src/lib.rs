@@ -13,6 +13,7 @@ mod cause;
 mod change;
 mod conditions;
 mod confirm;
+mod consent;
 mod constants;
 mod distinction;
 mod edits;

@@ -2,9 +2,10 @@
 //! corpus as the rules were attacked on the baseline, and prefers the calls that run an edit.
 
 use super::{
-    breach::{Breach, Replayer, has_consent},
+    breach::{Breach, Replayer},
     builds::{BuildPair, Reached},
     change::Change,
+    consent::without_consent,
     fixes::refute_by_cleared_findings,
     report::Diff,
     rules::ContractRules,
@@ -217,10 +218,12 @@ impl Observer for Checker<'_> {
             if is_overridden || *attempts >= MAX_ATTEMPTS || unconfirmed.iter().any(|(known, _)| *known == breach) {
                 continue;
             }
-            let sequence = step.sequence();
-            if rule.is_about_access() && has_consent(self.builds, self.harness, &sequence, call) {
-                continue;
-            }
+            let sequence = if rule.is_about_access() {
+                without_consent(self.builds, self.harness, step.sequence(), call)
+            } else {
+                Some(step.sequence())
+            };
+            let Some(sequence) = sequence else { continue };
             *attempts += 1;
             unconfirmed.push_back((breach, sequence));
         }
