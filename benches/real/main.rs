@@ -180,6 +180,11 @@ impl Runs<'_> {
         let Options { has_rules, is_fixed, is_together, seconds, .. } = *self.options;
         self.stage(self.edits(bugs, is_fixed))?;
         let contract = &bugs[0].contract;
+        if self.options.has_tests {
+            // A run by the clock would search while the tests still compile. One by transactions waits for them.
+            self.command(&format!("fuzz --trust --workers 1 --contract {contract} --seed 0 --executions 1"))
+                .output()?;
+        }
         let fuzz =
             format!("fuzz --trust --format json --workers 1 --contract {contract} --seed {seed} --seconds {seconds}");
         if has_rules && !is_fixed && !is_together {

@@ -90,7 +90,9 @@ pub(crate) fn results(mut forge: Command) -> Result<BTreeMap<String, Value>, Str
 /// The same from a forge that has ended.
 pub(crate) fn results_in(output: &Output) -> Result<BTreeMap<String, Value>, String> {
     let text = || String::from_utf8_lossy(&[&output.stderr[..], &output.stdout].concat()).into_owned();
-    let suites: BTreeMap<String, Value> = serde_json::from_slice(&output.stdout).map_err(|_| text())?;
+    // A long invariant campaign prints its progress first.
+    let last_line = output.stdout.trim_ascii_end().rsplit(|byte| *byte == b'\n').next().unwrap_or_default();
+    let suites: BTreeMap<String, Value> = serde_json::from_slice(last_line).map_err(|_| text())?;
     let tests = suites.iter().flat_map(|(suite, it)| {
         let tests = it["test_results"].as_object().into_iter().flatten();
         tests.map(move |(test, result)| (format!("{suite}::{test}"), result.clone()))

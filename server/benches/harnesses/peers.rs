@@ -4,7 +4,7 @@ use crate::{
     copy::results_in,
     cpu_clock::CpuClock,
     forge,
-    tools::{Attempt, Timeline, forget_failures, output_by_cpu_time},
+    tools::{Attempt, Timeline, forget_failures, function_name, output_by_cpu_time},
 };
 use alloy_primitives::{hex, keccak256};
 use serde_json::Value;
@@ -43,7 +43,7 @@ pub(crate) fn recon(attempt: &Attempt<'_>, executable: &Path) -> Timeline {
     let mut failures = BTreeMap::new();
     for (moment, line) in &lines {
         if let Some((_, test)) = line.strip_suffix(" falsified!").and_then(|line| line.rsplit_once("Test ")) {
-            failures.entry(name_of(test)).or_insert_with(|| clock.at(*moment));
+            failures.entry(function_name(test)).or_insert_with(|| clock.at(*moment));
         }
     }
     Timeline { failures, branches: None }
@@ -83,7 +83,7 @@ pub(crate) fn forge(attempt: &Attempt<'_>) -> Timeline {
         let results = results_in(&output).unwrap_or_else(|text| panic!("forge ran no test: {text}"));
         let signature = results.values().find_map(last_signature);
         let signature = signature.unwrap_or_else(|| panic!("forge ended without a counterexample: {results:?}"));
-        assert!(failures.insert(name_of(signature), spent).is_none(), "forge has called {signature} again");
+        assert!(failures.insert(function_name(signature), spent).is_none(), "forge has called {signature} again");
         failed.extend(&keccak256(signature)[..4]);
     }
 }
@@ -91,8 +91,4 @@ pub(crate) fn forge(attempt: &Attempt<'_>) -> Timeline {
 /// The function that fails at the end of a test's counterexample.
 fn last_signature(test: &Value) -> Option<&str> {
     test["counterexample"]["Sequence"][1].as_array()?.last()?["signature"].as_str()
-}
-
-fn name_of(signature: &str) -> String {
-    signature.split_once('(').map_or(signature, |(name, _)| name).to_owned()
 }

@@ -6,14 +6,10 @@
 
 use crate::{
     copy::{ProjectCopy, results_in},
-    tools::{forget_failures, output_by_cpu_time, read_report},
+    tools::{UNLIMITED, forget_failures, output_by_cpu_time, read_report},
 };
 use serde_json::Value;
-use std::{
-    collections::BTreeMap,
-    path::Path,
-    process::{Command, Output},
-};
+use std::{collections::BTreeMap, path::Path, process::Command};
 
 pub(crate) const HEADER: &str = "\
 | contract | test runs | handler calls | per CPU second: ours | forge's | ratio | start-up, CPU seconds: ours | forge's |
@@ -46,12 +42,13 @@ impl Comparison<'_> {
     pub(crate) fn row(&self, seeds: impl Iterator<Item = u64>) -> String {
         self.copy.forge_with(&["build"]).output().unwrap();
         // The first run of each tool compiles, so the shortest counts.
-        let our_start = (0..3).map(|_| self.bellwether(0, "--executions=1").1).fold(f64::MAX, f64::min);
+        let our_start = (0..3).map(|_| self.bellwether(0, "--executions=1", MAX_SECONDS).1).fold(f64::MAX, f64::min);
         let their_start = (0..2).map(|_| self.forge_start()).fold(f64::MAX, f64::min);
         let (mut runs, mut calls, mut ours, mut theirs) = (0.0, 0.0, 0.0, 0.0);
         for seed in seeds {
             let prices = self.prices(seed, their_start);
-            let (report, seconds) = self.bellwether(seed, &format!("--seconds={}", self.seconds));
+            let (report, seconds) =
+                self.bellwether(seed, &format!("--seconds={UNLIMITED}"), our_start + self.seconds as f64);
             ours += seconds - our_start;
             let mut others = report["executions"].as_f64().unwrap();
             for test in report["contracts"].as_array().unwrap().iter().filter_map(|it| it["tests"].as_array()).flatten()
@@ -100,11 +97,13 @@ impl Comparison<'_> {
         prices
     }
 
-    fn bellwether(&self, seed: u64, limit: &str) -> (Value, f64) {
+    /// The report and the CPU seconds of a run, which is interrupted after `seconds` of those.
+    fn bellwether(&self, seed: u64, limit: &str, seconds: f64) -> (Value, f64) {
         let mut fuzz = Command::new(self.binary);
         fuzz.current_dir(&self.copy.root).args(["fuzz", "--trust", "--workers=1", "--format=json", limit]);
-        let (output, seconds) = timed(fuzz.args(["--contract", self.contract, &format!("--seed={seed}")]));
-        (read_report(&output), seconds)
+        fuzz.args(["--contract", self.contract, &format!("--seed={seed}")]);
+        let (output, clock) = output_by_cpu_time(&mut fuzz, seconds, "INT");
+        (read_report(&output), clock.total())
     }
 
     fn forge(&self, seed: u64, runs: u64) -> (BTreeMap<String, Value>, f64) {
@@ -119,16 +118,10 @@ impl Comparison<'_> {
             ("INVARIANT_DEPTH", runs.min(DEPTH)),
             ("INVARIANT_SHRINK_RUN_LIMIT", 0),
         ];
-        let (output, seconds) =
-            timed(forge.envs(settings.map(|(name, it)| (format!("FOUNDRY_{name}"), it.to_string()))));
-        (results_in(&output).unwrap_or_else(|text| panic!("forge ran no test: {text}")), seconds)
+        forge.envs(settings.map(|(name, value)| (format!("FOUNDRY_{name}"), value.to_string())));
+        let (output, clock) = output_by_cpu_time(&mut forge, MAX_SECONDS, "KILL");
+        (results_in(&output).unwrap_or_else(|text| panic!("forge ran no test: {text}")), clock.total())
     }
-}
-
-/// The output and the CPU seconds of a command, without those of its compilers.
-fn timed(command: &mut Command) -> (Output, f64) {
-    let (output, clock) = output_by_cpu_time(command, MAX_SECONDS, "KILL");
-    (output, clock.total())
 }
 
 /// The seconds of a test, which forge writes like `1s 5ms 707µs`.

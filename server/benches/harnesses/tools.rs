@@ -1,6 +1,9 @@
 //! Runs one harness under Bellwether, or a test contract under forge, with one thread.
 
-use crate::{copy::ProjectCopy, cpu_clock::CpuClock};
+use crate::{
+    copy::{ProjectCopy, results_in},
+    cpu_clock::CpuClock,
+};
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -13,7 +16,7 @@ use std::{
 };
 
 /// The `--seconds` of a run that is interrupted after its CPU time.
-const UNLIMITED: u64 = 1_000_000;
+pub(crate) const UNLIMITED: u64 = 1_000_000;
 
 /// One harness with one seed.
 pub(crate) struct Attempt<'a> {
@@ -111,17 +114,13 @@ impl<'a> Attempt<'a> {
             forge.env(format!("FOUNDRY_{kind}_TIMEOUT"), seconds.to_string());
         }
         let output = forge.env("FOUNDRY_INVARIANT_SHRINK_RUN_LIMIT", "0").output().unwrap();
-        let text = String::from_utf8_lossy(&output.stdout);
-        let results = text.lines().find(|line| line.contains("\"test_results\""));
-        let results =
-            results.unwrap_or_else(|| panic!("forge ran no test: {}", String::from_utf8_lossy(&output.stderr)));
-        let (suites, mut run): (Value, _) = (serde_json::from_str(results).unwrap(), Run::default());
-        let suites = suites.as_object().into_iter().flatten();
-        for (name, test) in suites.filter_map(|(_, suite)| suite["test_results"].as_object()).flatten() {
+        let mut run = Run::default();
+        for (name, test) in results_in(&output).unwrap_or_else(|text| panic!("forge ran no test: {text}")) {
             if test["status"] == "Failure" {
-                run.broken.extend(name.split('(').next().map(str::to_owned));
+                run.broken.extend(name.rsplit("::").next().map(function_name));
             } else if let Some(calls) = test["kind"]["Invariant"]["calls"].as_u64() {
-                (run.calls, run.seconds) = (run.calls + calls, run.seconds + seconds as f64);
+                run.calls += calls;
+                run.seconds += seconds as f64;
             }
         }
         run
@@ -152,6 +151,10 @@ pub(crate) fn read_report(output: &Output) -> Value {
 /// The time of a report or a finding since the search began.
 fn elapsed(item: &Value) -> Duration {
     Duration::from_millis(item["elapsed_ms"].as_u64().unwrap())
+}
+
+pub(crate) fn function_name(signature: &str) -> String {
+    signature.split_once('(').map_or(signature, |(name, _)| name).to_owned()
 }
 
 fn name_of(test: &Value) -> String {
