@@ -5,6 +5,7 @@ use crate::{
     support::{
         campaign::{first_finding, fuzz_build},
         sandbox::Sandbox,
+        search::assert_rate,
     },
 };
 use bellwether_finding::Finding;
@@ -237,8 +238,11 @@ fn an_exit_may_need_the_owners_switch_and_a_hashed_id() {
             if (n == staked[id]) delete staked[id];
             payable(msg.sender).transfer(n); }";
     let config = Config { oracles: [("ether-theft".to_owned(), Level::Off)].into(), ..Config::default() };
-    let theft = first_finding(&build(members), &config, "A", |it| it.violation.oracle == "profit").unwrap();
-    assert!(theft.message.contains("end()"), "{}", theft.message);
+    let build = build(members);
+    let thefts = assert_rate(2, 4, |seed| {
+        fuzz_build(&build, &config, seed, 5_000).findings.into_iter().find(|it| it.violation.oracle == "profit")
+    });
+    assert!(thefts.iter().all(|theft| theft.message.contains("end()")), "{:?}", headlines(&thefts));
 }
 
 #[test]

@@ -58,8 +58,10 @@ fn a_repeated_claim_names_the_variable_that_is_not_reset() {
         contract A { address owner = msg.sender; mapping(address => uint) awarded; mapping(address => uint) owed;
             function award(address to) external payable { require(msg.sender == owner); owed[to] = awarded[to] = msg.value; }
             function claim() external { require(awarded[msg.sender] < 2 ** 200); payable(msg.sender).transfer(owed[msg.sender]); } }";
-    let calls = "award{value: 1000}(bob); award{value: 1000}(alice); alice: claim(); alice: claim()";
-    let text = fuzz(&[("src/A.sol", source)], &[calls]);
+    let project = Project::files(&[("foundry.toml", ""), ("src/A.sol", source)]);
+    let calls = "award{value: 1000000}(bob); award{value: 1000000}(alice); alice: claim(); alice: claim()";
+    given::store_finding(&project.path("corpus"), &project.root(), "A", calls, "profit");
+    let text = report(&project);
     assert!(text.contains("The call pays `owed[") && text.contains("and does not reset it"), "{text}");
 }
 

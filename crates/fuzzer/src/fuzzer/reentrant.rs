@@ -45,14 +45,11 @@ fn search_call_back(
     transaction: Transaction,
     budget: &mut TransactionBudget<'_>,
 ) {
-    if let Some(alone) = transaction.callback_call().filter(|_| !budget.is_spent()).cloned() {
-        cx.execute(
-            executor,
-            state,
-            Transaction { gas_limit: None, callback: None, ..alone },
-            KeepState::IfNewPath,
-            budget,
-        );
+    if let Some(inner) = transaction.callback_call()
+        && !budget.is_spent()
+    {
+        let alone = Transaction { gas_limit: None, callback: None, ..inner.clone() };
+        cx.execute(executor, state, alone, KeepState::IfNewPath, budget);
     }
     if !budget.is_spent() {
         budget.spend();
