@@ -258,7 +258,6 @@ fn a_new_function_keeps_each_account_whole_and_its_updates_in_order() {
             let messages = Base { seed, ..LOCKUPS.clone() }.messages(&[(NEW, &HANDOVER.replace(old, new))]);
             // `settle` updates two variables, and each has a rule of its own.
             assert!(messages.iter().all(|it| it.contains(expected)), "{expected}: {messages:?}");
-            println!("{expected}, seed {seed}: {messages:?}");
             messages.into_iter().next()
         });
     }
