@@ -5,15 +5,15 @@ use super::builds::BuildPair;
 use bellwether_rules::ObservedCall;
 use bellwether_world::{
     harness::Harness,
-    input::{Sequence, Transaction},
+    input::{Sequence, Transaction, without_calls},
     world::STRANGER,
 };
 
 /// Whether an earlier call of a sequence has allowed its last one, which is a stranger's.
 pub(super) fn has_consent(builds: &BuildPair, harness: &Harness, sequence: &Sequence, last: &ObservedCall) -> bool {
     let Some((_, earlier)) = sequence.transactions.split_last() else { return false };
-    let has_requests = earlier.iter().any(|call| builds.calls_new_function(harness, call));
-    has_requests && (!last.moves_entry_to(STRANGER) || earlier.iter().any(|call| may_consent(builds, harness, call)))
+    has_requests(builds, harness, sequence)
+        && (!last.moves_entry_to(STRANGER) || earlier.iter().any(|call| may_consent(builds, harness, call)))
 }
 
 /// The sequence without the calls that may allow its last one. A long walk nearly always has such a call, which the stranger may
@@ -27,11 +27,18 @@ pub(super) fn without_consent(
     if !has_consent(builds, harness, &sequence, last) {
         return Some(sequence);
     }
-    let strangers_call = sequence.transactions.pop()?;
-    sequence.transactions.retain(|call| !may_consent(builds, harness, call));
-    let has_requests = sequence.transactions.iter().any(|call| builds.calls_new_function(harness, call));
-    sequence.transactions.push(strangers_call);
-    (has_requests && last.moves_entry_to(STRANGER)).then_some(sequence)
+    if !last.moves_entry_to(STRANGER) {
+        return None;
+    }
+    let earlier = sequence.transactions.len() - 1;
+    sequence.transactions =
+        without_calls(&sequence.transactions, |index, call| index < earlier && may_consent(builds, harness, call));
+    has_requests(builds, harness, &sequence).then_some(sequence)
+}
+
+/// Whether a call before the last is one of a new function.
+fn has_requests(builds: &BuildPair, harness: &Harness, sequence: &Sequence) -> bool {
+    sequence.transactions.iter().rev().skip(1).any(|call| builds.calls_new_function(harness, call))
 }
 
 /// Whether a call names the stranger, or is a request that names no recipient.

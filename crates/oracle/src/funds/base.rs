@@ -3,7 +3,7 @@
 
 use super::{
     cash_out::{CashOut, Enablers},
-    history::{History, Step, without},
+    history::{History, Step},
 };
 use crate::{
     attack::{Lab, effects::is_much_less},
@@ -11,7 +11,7 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
-    input::Transaction,
+    input::{Transaction, without_calls},
     world::{ACTORS, is_deployer},
 };
 
@@ -114,23 +114,28 @@ impl Base {
     /// for aid, and the owner's deposit would cover the holder's loss.
     fn without_owner(&self, lab: &mut Lab<'_>, root: &History, robbery: &History) -> Option<(Self, History)> {
         let calls = self.history.calls();
-        let users_calls = without(&calls, |_, call| is_deployer(call.sender));
+        let users_calls = without_calls(&calls, |_, call| is_deployer(call.sender));
         if users_calls.len() == calls.len() {
             return None;
         }
         let history = root.replay(lab, &users_calls)?;
         let base = Self::of(lab, history)?;
-        let end = base.history.replay(lab, &robbery.calls()[calls.len()..])?;
-        (end.steps.iter().all(|step| step.succeeded) && base.is_robbed(&end)).then_some((base, end))
+        let end = base.robbed_by(lab, &robbery.calls()[calls.len()..])?;
+        Some((base, end))
+    }
+
+    /// The history after an attack, if all its calls succeed and it is a robbery.
+    fn robbed_by(&self, lab: &mut Lab<'_>, attack: &[Transaction]) -> Option<History> {
+        let end = self.history.replay(lab, attack)?;
+        (end.steps.iter().all(|step| step.succeeded) && self.is_robbed(&end)).then_some(end)
     }
 
     /// The calls of a robbery, without the attackers' needless ones.
     fn shortened(&self, lab: &mut Lab<'_>, robbery: &History) -> Vec<Transaction> {
         let mut attack = robbery.calls().split_off(self.history.steps.len());
         for index in (0..attack.len()).rev() {
-            let shorter = without(&attack, |at, _| at == index);
-            let end = self.history.replay(lab, &shorter);
-            if end.is_some_and(|end| end.steps.iter().all(|step| step.succeeded) && self.is_robbed(&end)) {
+            let shorter = without_calls(&attack, |at, _| at == index);
+            if self.robbed_by(lab, &shorter).is_some() {
                 attack = shorter;
             }
         }

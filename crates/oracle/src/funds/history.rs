@@ -345,20 +345,3 @@ fn awaited(branch: &Branch, now: u64) -> Option<u64> {
     // Both `>` and `>=` pass one step later.
     (earlier == U256::from(now) && later.bit_len() <= 48).then(|| later.to::<u64>() + 1)
 }
-
-/// The calls without those that are dropped. Their waits pass before the next call that stays.
-pub(crate) fn without(calls: &[Transaction], is_dropped: impl Fn(usize, &Transaction) -> bool) -> Vec<Transaction> {
-    let mut kept = Vec::new();
-    let mut wait = EnvStep::default();
-    for (index, call) in calls.iter().enumerate() {
-        wait = EnvStep {
-            seconds: wait.seconds.saturating_add(call.env.seconds),
-            blocks: wait.blocks.saturating_add(call.env.blocks),
-            ..call.env
-        };
-        if !is_dropped(index, call) {
-            kept.push(Transaction { env: std::mem::take(&mut wait), ..call.clone() });
-        }
-    }
-    kept
-}

@@ -69,7 +69,7 @@ pub use made_calls::MadeCalls;
 pub use mutate::mutate;
 pub use property::PropertyKind;
 pub use proxy_rules::{ProxyRules, SetupParts, UpgradeSteps};
-pub use sequence::Sequence;
+pub use sequence::{Sequence, without_calls};
 pub use setup::{Deployment, Setup, SetupStep};
 pub use signed::takes_signature;
 pub use stored::Adapted;

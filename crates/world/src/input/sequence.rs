@@ -1,6 +1,7 @@
 //! A [`Sequence`] is a setup followed by transactions: the fuzzer's input, and a finding's counterexample.
 
 use super::{
+    env::EnvStep,
     setup::{Setup, SetupStep},
     transaction::Transaction,
 };
@@ -62,4 +63,21 @@ impl Sequence {
     pub fn last_call(&self) -> Option<&Transaction> {
         self.transactions.last().or_else(|| self.setup.call(self.setup.steps().len() - 1))
     }
+}
+
+/// The calls without those that are dropped. Their waits pass before the next call that stays.
+pub fn without_calls(calls: &[Transaction], is_dropped: impl Fn(usize, &Transaction) -> bool) -> Vec<Transaction> {
+    let mut kept = Vec::new();
+    let mut wait = EnvStep::default();
+    for (index, call) in calls.iter().enumerate() {
+        wait = EnvStep {
+            seconds: wait.seconds.saturating_add(call.env.seconds),
+            blocks: wait.blocks.saturating_add(call.env.blocks),
+            ..call.env
+        };
+        if !is_dropped(index, call) {
+            kept.push(Transaction { env: std::mem::take(&mut wait), ..call.clone() });
+        }
+    }
+    kept
 }

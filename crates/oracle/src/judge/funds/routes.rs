@@ -12,7 +12,7 @@ use crate::{
     experiment::{Amount, Asset, Run, Scenario, magnitude},
     funds::{
         cash_out::{CashOut, Enablers},
-        history::{History, Step, without},
+        history::{History, Step},
         rewrites::with_moved_amounts,
     },
     judge::judgement::Judgement,
@@ -20,7 +20,7 @@ use crate::{
 };
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
-    input::{EnvStep, Transaction, Value, packed::has_part},
+    input::{EnvStep, Transaction, Value, packed::has_part, without_calls},
     world::{is_deployer, users},
 };
 
@@ -108,7 +108,7 @@ impl Route {
                 calls[at] = sent_by(&lab.harness.calls, &step.call, holder);
                 Kind::Agent
             } else if is_setting_again(lab, history, at) && !step.named.contains(&holder) {
-                calls = without(&calls, |index, _| index == at);
+                calls = without_calls(&calls, |index, _| index == at);
                 Kind::SettingAgain
             } else {
                 return None;
@@ -120,7 +120,7 @@ impl Route {
             calls.splice(at..=at, items);
             Kind::Batch
         } else if step.is_free() && step.call.names(holder, &lab.harness.calls) && !is_last {
-            calls = without(&calls, |index, _| index == at);
+            calls = without_calls(&calls, |index, _| index == at);
             Kind::ToItself
         } else {
             return None;

@@ -13,14 +13,14 @@ use crate::{
     funds::{
         cash_out::{CashOut, Enablers, exit},
         forms::{Position, unpaid_calls},
-        history::{History, Step, without},
+        history::{History, Step},
     },
     judge::{judgement::Judgement, privilege::asks_mock_authority},
     proof::{Assumption, Proof},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
-    input::{EnvStep, Transaction, Type},
+    input::{EnvStep, Transaction, Type, without_calls},
     world::is_deployer,
 };
 use std::collections::BTreeSet;
@@ -80,7 +80,7 @@ impl<'a> Exit<'a> {
 
     /// The shortfall, if the exit pays much more without some calls.
     fn without(self, lab: &mut Lab<'_>, is_dropped: impl Fn(usize, &Transaction) -> bool) -> Option<Shortfall<'a>> {
-        let calls = without(&self.scenario.calls, is_dropped);
+        let calls = without_calls(&self.scenario.calls, is_dropped);
         let control = lab.success(&Scenario::new(self.scenario.start.clone(), calls), &[])?;
         let [fair, actual] = [&control, self.run].map(|run| History::of_all(lab, run));
         let paid = |asset| actual.last().pays(asset, self.holder);
@@ -267,7 +267,7 @@ impl Shortfall<'_> {
         let is_own = |at: usize, call: &Transaction| {
             call.sender == holder && history.steps.get(at).is_some_and(|step| step.is_free())
         };
-        let calls = without(&scenario.calls, is_own);
+        let calls = without_calls(&scenario.calls, is_own);
         calls.len() < scenario.calls.len()
             && lab
                 .success(&Scenario::new(scenario.start.clone(), calls), &[])

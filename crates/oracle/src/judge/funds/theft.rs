@@ -10,14 +10,14 @@ use crate::{
     experiment::{Amount, Asset, Intervention, Law, Override, Run, Scenario, Term, magnitude},
     funds::{
         cash_out::{CashOut, Enablers, Exits, withdrawable},
-        history::{History, Step, without},
+        history::{History, Step},
     },
     judge::{caveats::has_unseen_payment, judgement::Judgement, privilege::asks_mock_authority},
     proof::{Culprit, Proof},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
-    input::{EnvStep, Transaction},
+    input::{EnvStep, Transaction, without_calls},
     world::{is_deployer, users},
 };
 use std::{collections::BTreeSet, sync::Arc};
@@ -44,7 +44,7 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
 pub(crate) fn leaves_depositor_short(lab: &mut Lab<'_>, run: &Run, from: usize, asset: Asset) -> bool {
     let attacker = run.last().transaction.sender;
     let actual = History::of_all(lab, run);
-    let honest_calls = without(&actual.calls(), |at, call| at >= from && call.sender == attacker);
+    let honest_calls = without_calls(&actual.calls(), |at, call| at >= from && call.sender == attacker);
     let Some(honest) = History::of(lab, run, 0).replay(lab, &honest_calls) else { return false };
     let mut depositors = honest.accounts().into_iter().filter(|account| {
         let pays_other = honest
@@ -91,7 +91,7 @@ impl Theft {
         if victims.is_empty() || !is_unaided(lab, run, &actual, &attackers) {
             return None;
         }
-        let honest_calls = without(&actual.calls(), |_, call| attackers.contains(&call.sender));
+        let honest_calls = without_calls(&actual.calls(), |_, call| attackers.contains(&call.sender));
         let start = History::of(lab, run, 0);
         let honest = start.replay(lab, &honest_calls)?;
         let others = actual.steps.iter().filter(|step| !attackers.contains(&step.call.sender));
@@ -159,7 +159,7 @@ impl Theft {
         let is_deposit =
             |at: usize, _: &Transaction| honest.steps[at].concerns(self.victim) && honest.steps[at].is_payment();
         let without_deposits =
-            start.without_setup_credits(self.victim).replay(lab, &without(&honest.calls(), is_deposit))?;
+            start.without_setup_credits(self.victim).replay(lab, &without_calls(&honest.calls(), is_deposit))?;
         let exits = &self.control.calls()[honest.steps.len()..];
         let end = self.funded(lab, &without_deposits, due)?.replay(lab, exits)?;
         Some(is_much_less(end.paid_since(without_deposits.steps.len(), self.asset, &[self.victim]), due))
@@ -266,7 +266,7 @@ impl Theft {
         }));
         let mut needed = Vec::new();
         for at in unusual {
-            let shorter = Scenario::new(scenario.start.clone(), without(&scenario.calls, |index, _| index == at));
+            let shorter = Scenario::new(scenario.start.clone(), without_calls(&scenario.calls, |index, _| index == at));
             if !self.gains(lab, &shorter) {
                 needed.push(at);
             }
