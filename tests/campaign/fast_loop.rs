@@ -68,3 +68,17 @@ fn a_check_that_was_starved_does_not_pass() {
     let slow = verdicts.iter().find(|test| test["name"] == "slow").unwrap();
     assert!(slow["reason"].as_str().unwrap().contains("far fewer than the other functions"), "{slow}");
 }
+
+#[test]
+fn fuzz_tests_get_their_runs_and_a_rare_failure_needs_no_new_branch() {
+    // Copying a byte of empty return data fails, so the test takes the same branches in both cases.
+    let source = "contract Harness {
+            function testFuzz_holds(uint256 x) public pure { require(x * 0 == 0); }
+            function testFuzz_rare(uint256 x, uint256 y) public pure {
+                uint256 hash = uint256(keccak256(abi.encode(x, y)));
+                assembly { returndatacopy(0, 0, iszero(mod(hash, 400))) } } }";
+    let verdicts = verdicts("[fuzz]\nruns = 3000\n", source, 12_000);
+    assert_eq!(with_status(&verdicts, "failed"), ["testFuzz_rare"]);
+    assert_eq!(with_status(&verdicts, "passed"), ["testFuzz_holds"]);
+    assert!(verdicts[0]["runs"].as_u64().unwrap() >= 3_000, "{verdicts:?}");
+}

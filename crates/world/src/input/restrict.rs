@@ -187,6 +187,11 @@ impl CallTable {
         self.test_rules()?.rows.get(&test.function).map(Vec::as_slice)
     }
 
+    /// Whether there are transactions between `setUp()` and a test.
+    pub fn has_prelude(&self, test: CallId) -> bool {
+        self.test_rules().is_some_and(|rules| rules.preludes.contains_key(&test.function))
+    }
+
     /// The transactions between `setUp()` and a test.
     pub fn prelude(&self, test: &Transaction) -> Vec<Transaction> {
         let calls = self.test_rules().and_then(|rules| rules.preludes.get(&test.call.function)).into_iter().flatten();

@@ -2,8 +2,10 @@
 //! open checks. A sequence runs again in full, with snapshots, oracles and feedbacks, only if its last call reaches new code, comes
 //! nearer to an open check, or may fail.
 
+mod call;
 mod corpus;
 mod functions;
+pub(super) mod inputs;
 mod invariants;
 mod knowledge;
 mod plan;

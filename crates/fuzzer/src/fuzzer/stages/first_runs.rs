@@ -1,6 +1,6 @@
 //! Runs the fuzz tests round-robin until each has run on all its fixture values and has had the project's number of runs.
 
-use super::{goal_kind::GoalKind, invert::invert, scheduler::Claim, stage::Stage};
+use super::{fast_loop::inputs::FastInputs, goal_kind::GoalKind, invert::invert, scheduler::Claim, stage::Stage};
 use crate::{
     fuzzer::{budget::TransactionBudget, context::Context, effort::Effort},
     session::{fuzz_runs::MAX_REJECTS, priority::Priority},
@@ -30,6 +30,7 @@ pub(super) struct FirstRuns {
     due: VecDeque<Inputs>,
     /// The tests that lack only the project's number of runs. The runs of the search count too.
     later: Vec<Inputs>,
+    fast: FastInputs,
 }
 
 /// The inputs that a fuzz test has had.
@@ -64,6 +65,7 @@ impl FirstRuns {
         Self {
             due: tests.map(|it| Inputs { test: it.call, accepted: 0, rejected: 0, capped: 0 }).collect(),
             later: Vec::new(),
+            fast: FastInputs::default(),
         }
     }
 }
@@ -107,7 +109,8 @@ impl Stage for FirstRuns {
             let before = *inputs;
             inputs.capped += 1;
             self.due.rotate_left(1);
-            let (after, is_due) = run_next(cx, executor, before, budget);
+            let fast = run_fast(cx, executor, &mut self.fast, before, budget);
+            let (after, is_due) = fast.map_or_else(|| run_next(cx, executor, before, budget), |after| (after, false));
             self.due.pop_back();
             if is_due {
                 self.due.push_back(after);
@@ -117,6 +120,31 @@ impl Stage for FirstRuns {
             cx.runner.has_untried_tests = self.due.iter().any(|inputs| inputs.count() < FIRST_INPUTS);
         }
     }
+}
+
+/// Runs a test on a batch of fast inputs, once it has had its first runs and fixture values in full. `None` for a test that needs
+/// full runs, such as one whose assumptions have to be solved.
+fn run_fast(
+    cx: &mut Context,
+    executor: &mut Executor,
+    fast: &mut FastInputs,
+    mut inputs: Inputs,
+    budget: &mut TransactionBudget<'_>,
+) -> Option<Inputs> {
+    let calls = &cx.session.harness.calls;
+    let has_had_rows = (inputs.accepted + inputs.rejected) as usize >= calls.fixture_rows(inputs.test);
+    let is_easy = inputs.accepted >= RUNS.max(inputs.rejected) && inputs.capped == 0;
+    if !has_had_rows || !is_easy || calls.is_symbolic_test(inputs.test) || !cx.uses("fast-inputs") {
+        return None;
+    }
+    let batch = fast.run(cx, executor, inputs.test, budget)?;
+    inputs.accepted += batch.accepted;
+    inputs.rejected += batch.rejected;
+    if let Some(input) = batch.eventful {
+        let root = cx.store.roots[0].clone();
+        inputs.capped += u32::from(cx.execute(executor, &root, input, KeepState::IfNewPath, budget).is_capped);
+    }
+    Some(inputs)
 }
 
 /// Runs a test on one more input. Returns the updated counts, and whether the test needs another input at once.

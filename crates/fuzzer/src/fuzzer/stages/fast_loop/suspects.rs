@@ -24,7 +24,7 @@ impl Suspects {
         if kind == Some(PropertyKind::Maximised) {
             return self.is_maximum(call, outcome);
         }
-        if !ends_wrongly(harness, kind, outcome) && !fails_assertion(harness, executor) {
+        if !may_fail(harness, call, executor, outcome) {
             return false;
         }
         let count = self.counts.entry(call).or_default();
@@ -37,6 +37,11 @@ impl Suspects {
         let maximum = self.maxima.entry(call).or_insert(I256::MIN);
         std::mem::replace(maximum, value.max(*maximum)) < value
     }
+}
+
+/// Whether the executor's last call, which was one of this function, looks like a failure.
+pub(super) fn may_fail(harness: &Harness, call: CallId, executor: &Executor, outcome: &Outcome) -> bool {
+    ends_wrongly(harness, harness.calls.property(call), outcome) || fails_assertion(harness, executor)
 }
 
 /// Whether the executor's last call has left forge's failure flag set, which would fail all later calls too.

@@ -1,22 +1,17 @@
 //! A [`Walk`] makes fast calls until one of them has to run in full.
 
 use super::{
+    call::{count_uneventful, reaches_new_code, run_call},
     corpus::Start,
     functions::walks_handlers,
     knowledge::Knowledge,
     plan::{Plan, PlannedCall},
     suspects::has_failure_flag,
 };
-use crate::{
-    fuzzer::{budget::TransactionBudget, context::Context},
-    work::Meter,
-};
-use bellwether_evm::evm::{FastDetail, FastRun, Outcome, Status, spread};
+use crate::fuzzer::{budget::TransactionBudget, context::Context};
+use bellwether_evm::evm::{FastRun, Outcome, Status};
 use bellwether_search::corpus::State;
-use bellwether_world::{
-    harness::Action,
-    input::{CallId, Transaction},
-};
+use bellwether_world::input::{CallId, Transaction};
 use rand::RngExt;
 use std::{collections::BTreeSet, ops::ControlFlow, sync::Arc};
 
@@ -110,33 +105,14 @@ impl Walk<'_, '_> {
 
     /// Runs a call and counts it. Breaks if it has to run in full.
     fn call(&mut self, PlannedCall { transaction, is_measured }: &PlannedCall) -> ControlFlow<Transaction, Outcome> {
-        let session = &self.cx.session;
-        let cost = &mut self.cx.runner.cost;
         let function = transaction.call;
-        let context = spread(function.number());
-        let detail = if *is_measured { FastDetail::Operands } else { FastDetail::Edges(context) };
-        let call = session.harness.call(Action::Call(transaction), self.run.moment());
-        let meter = Meter::start();
-        self.budget.spend();
-        session.count();
-        let outcome = self.run.call(&call, cost.cap(function), detail);
-
-        let work = meter.read(1);
+        let (outcome, work) = run_call(self.cx, &mut self.run, transaction, *is_measured, self.budget);
         self.knowledge.functions.charge(function, work);
         self.knowledge.invariants.charge(function, work);
-        cost.count(function, &outcome, self.run.executor().observation());
-        cost.fast += cost.last;
         if self.needs_full_run(transaction, &outcome, *is_measured) {
             return ControlFlow::Break(transaction.clone());
         }
-        self.cx.progress.stale += 1;
-        // Only a full run can tell whether a call of a contract still ran its code, which it does not after a self-destruct.
-        if walks_handlers(&self.cx.session.harness) {
-            self.cx.runner.records.count(function, &outcome);
-        }
-        if outcome.status == Status::Success {
-            self.cx.session.shared.count_success();
-        }
+        count_uneventful(self.cx, function, &outcome);
         ControlFlow::Continue(outcome)
     }
 
@@ -147,7 +123,7 @@ impl Walk<'_, '_> {
             session.coverage.would_grow(executor.observation())
                 || goals.frontier.is_nearer_to_check(transaction.call, executor.observation())
         } else {
-            self.run.new_edges().iter().any(|edge| !session.coverage.has_edge(edge.program, edge.pc, edge.taken))
+            reaches_new_code(session, &self.run)
         };
         is_new || self.knowledge.suspects.admit(&session.harness, transaction.call, executor, outcome)
     }
