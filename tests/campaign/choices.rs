@@ -5,12 +5,12 @@ use crate::{
     deep::{broken, broken_with_seed, calls},
     support::search::assert_rate,
 };
-use bellwether_oracle::proof::Assumption;
+use bellwether_oracle::proof::Reason;
 
 #[track_caller]
 fn needs_another_setup(source: &str) {
     let finding = assert_rate(2, 3, |seed| broken_with_seed(seed, source)).remove(0);
-    assert!(finding.proof.assumptions.contains(&Assumption::OtherSetup), "{:?}", calls(&finding));
+    assert!(finding.proof.assumes(Reason::OtherSetup), "{:?}", calls(&finding));
     assert!(finding.because.contains("It needs this setup"), "{}", finding.because);
 }
 

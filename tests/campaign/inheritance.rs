@@ -105,7 +105,7 @@ const PAYS_AGAIN: &str = "payable(msg.sender).transfer(held[msg.sender]);";
 #[test]
 fn an_abstract_contract_is_attacked_through_its_tests_heir() {
     let report = purse(PAYS_AGAIN, Some(""));
-    assert_eq!(alarms(&report), ["error ether-theft"]);
+    assert_eq!(alarms(&report), ["warning ether-theft"]);
     assert_eq!(verdict(&report, "PurseWrapper"), "violated");
 }
 

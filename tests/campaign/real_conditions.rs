@@ -2,7 +2,7 @@
 
 use crate::support::{campaign::fuzz_contracts, report::report, sandbox::Sandbox, sequences};
 use bellwether_finding::{Finding, Saved};
-use bellwether_oracle::proof::Assumption;
+use bellwether_oracle::proof::Reason;
 use bellwether_source::project::{Config, Level};
 use bellwether_world::input::{Setup, SetupStep, Transaction};
 use std::sync::Arc;
@@ -81,7 +81,7 @@ fn a_token_returns_nothing_only_where_the_contract_accepts_that() {
         "(bool ok, bytes memory out) = address(t).call(abi.encodeCall(t.transferFrom, (msg.sender, address(this), n)));
         require(ok && (out.length == 0 || abi.decode(out, (bool))));";
     let finding = only_failure(&DEPOT.replace("/* in */", lenient), "", 12_000);
-    assert!(finding.proof.assumptions.contains(&Assumption::TokenWithoutResult), "{}", finding.because);
+    assert!(finding.because.contains("such as USDT"), "{}", finding.because);
     assert_eq!(finding.level, Level::Warning);
     assert_no_alarm(&DEPOT.replace("/* in */", "t.transferFrom(msg.sender, address(this), n);"), 12_000);
 }
@@ -92,7 +92,7 @@ fn a_token_has_six_decimals_where_the_code_reads_them() {
         function put(uint256 n) external { require(n > 0 && t.balanceOf(msg.sender) > 0 && unit >= 1e6);
             t.transferFrom(msg.sender, address(this), n); assert(unit / 1e12 > 0); } }";
     let finding = only_failure(source, "", 12_000);
-    assert!(finding.proof.assumptions.contains(&Assumption::SixDecimals), "{}", finding.because);
+    assert!(finding.because.contains("such as USDC"), "{}", finding.because);
 }
 
 #[test]
@@ -150,7 +150,7 @@ fn a_dependency_is_no_less_wrong_after_a_strangers_attempt_to_set_it() {
     sequence.setup = Setup::new(steps).unwrap();
     let found = sequences::triage(&harness, &Config::default(), &sequence);
     let broken = found.iter().find(|it| it.violation.oracle == "annotation").unwrap();
-    assert!(broken.proof.assumptions.contains(&Assumption::OtherWiring), "{:?}", broken.proof.assumptions);
+    assert!(broken.proof.assumes(Reason::OtherDeployment), "{:?}", broken.proof.assumptions);
 }
 
 #[test]
@@ -320,7 +320,7 @@ fn an_upgrade_to_a_mock_that_a_test_creates_is_no_alarm() {
 fn a_test_that_expects_an_internal_revert_has_no_result_without_a_version_of_forge() {
     let tests = "contract T { function setUp() public {} function test_own() public { vm.expectRevert(); revert(); } }";
     let found = failures(project("", tests), "T", 10);
-    std::assert_matches!(&found[..], [only] if only.proof.undecided() == Some(&Assumption::InternalRevert));
+    std::assert_matches!(&found[..], [only] if only.because.contains("allow_internal_expect_revert"));
 }
 
 #[test]

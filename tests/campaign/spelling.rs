@@ -54,7 +54,7 @@ fn a_guard_that_always_holds_may_be_split_over_functions() {
                 function join(uint amount) public {{ require({guard}); joined = true; }} }}"
         );
         let report = report(&mut project("^0.4.24", &[("src/A.sol", &code)]), Vec::new(), 1_000);
-        assert_eq!(alarms(&report), ["error overflow"], "{guard}");
+        assert_eq!(report["findings"][0]["oracle"], "overflow", "{guard}");
     }
 }
 

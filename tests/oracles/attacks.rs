@@ -36,7 +36,7 @@ fn calls_in_assembly_are_reported_at_the_instruction() {
                 require(ok);
                 balances[msg.sender] = 0; } }",
         expect![[r#"
-            error[reentrancy] 8: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw() (alice reenters with the same call)
+            warning[reentrancy] 8: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw() (alice reenters with the same call)
               Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
@@ -56,7 +56,7 @@ fn calls_in_assembly_are_reported_at_the_instruction() {
                 require(ok); } }",
         )],
         expect![[r#"
-            error[delegatecall] 9: delegatecall can run anyone's code: run(owner, 0x)
+            warning[delegatecall] 9: delegatecall can run anyone's code: run(owner, 0x)
               The target is owner; with another argument, it is 0xb16b…2895. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
@@ -68,7 +68,7 @@ fn a_delegatecall_to_an_argument_is_reported() {
         "contract A { uint256 public total;
             function run(address code, bytes calldata data) external { (bool ok,) = code.delegatecall(data); require(ok); } }",
         expect![[r#"
-            error[delegatecall] 3: delegatecall can run anyone's code: run(owner, 0x)
+            warning[delegatecall] 3: delegatecall can run anyone's code: run(owner, 0x)
               The target is owner; with another argument, it is 0xb16b…2895. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
@@ -91,7 +91,7 @@ fn a_target_that_anyone_can_set_is_reported() {
             function use(address to) external { module = to; }
             function run(bytes calldata data) external { (bool ok,) = module.delegatecall(data); require(ok); } }",
         expect![[r#"
-            error[delegatecall] 4: delegatecall can run anyone's code: use(alice), run(0x)
+            warning[delegatecall] 4: delegatecall can run anyone's code: use(alice), run(0x)
               The target is alice; with another sender, it is bob. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
@@ -107,7 +107,7 @@ fn a_code_size_check_does_not_protect_a_delegatecall() {
                 (bool ok,) = plugin.delegatecall(data);
                 require(ok); } }",
         expect![[r#"
-            error[delegatecall] 6: delegatecall can run anyone's code: run(alice, 0x) (alice accepts the call), install(alice), run(alice, 0x)
+            warning[delegatecall] 6: delegatecall can run anyone's code: run(alice, 0x) (alice accepts the call), install(alice), run(alice, 0x)
               The target is alice; with another sender, it is bob. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
@@ -129,7 +129,7 @@ fn an_upgrade_after_a_proxy_takeover_is_reported() {
     expect![[r#"
         error[layout-collision] 3: `owner` of A is written as `curator` of Logic: become()
           Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
-        error[delegatecall] 6: delegatecall can run anyone's code: become(), upgrade(alice) (alice accepts the call), fallback(0x)
+        warning[delegatecall] 6: delegatecall can run anyone's code: become(), upgrade(alice) (alice accepts the call), fallback(0x)
           The target is alice; with another sender, it is bob. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
     "#]].assert_eq(&told::findings_of_recording(&mut sandbox, "proxy-takeover", &config));
 }
@@ -164,7 +164,7 @@ fn a_delegatecall_in_assembly_is_reported() {
                 assembly { let ok := delegatecall(gas(), code, 0, 0, 0, 0)
                     if iszero(ok) { revert(0, 0) } } } }",
         expect![[r#"
-            error[delegatecall] 4: delegatecall can run anyone's code: run(owner)
+            warning[delegatecall] 4: delegatecall can run anyone's code: run(owner)
               The target is owner; with another argument, it is 0xb16b…2895. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );
@@ -264,7 +264,7 @@ fn anyone_destroys_the_contract_and_is_paid() {
         "contract A { receive() external payable {}
             function close() external { selfdestruct(payable(msg.sender)); } }",
         expect![[r#"
-            error[self-destruct] 3: contract can be destroyed by anyone: close()
+            warning[self-destruct] 3: contract can be destroyed by anyone: close()
               The recipient is alice; with another sender, it is bob. Any unprivileged account can do this and choose the recipient of the ether.
         "#]],
     );
@@ -277,7 +277,7 @@ fn anyone_becomes_the_owner_and_destroys_the_contract() {
             function claim() external { require(owner == address(0)); owner = msg.sender; }
             function close(address payable to) external { require(msg.sender == owner); selfdestruct(to); } }",
         expect![[r#"
-            error[self-destruct] 4: contract can be destroyed by anyone: claim(), close(owner)
+            warning[self-destruct] 4: contract can be destroyed by anyone: claim(), close(owner)
               The recipient is owner; with another argument, it is 0xb16b…2895. Any unprivileged account can do this and choose the recipient of the ether.
         "#]],
     );
@@ -301,7 +301,7 @@ fn destroying_another_users_contract_is_reported() {
     check(
         &desk(""),
         expect![[r#"
-            error[self-destruct] 4: contract can be destroyed by anyone: write{value: 100 wei}(), retire(0, alice)
+            warning[self-destruct] 4: contract can be destroyed by anyone: write{value: 100 wei}(), retire(0, alice)
               The recipient is alice; with another sender, it is bob. Any unprivileged account can do this and choose the recipient of the ether.
             information[compiler-check] 8: index can be out of bounds: retire(0, owner)
               The same call also fails right after setup, so no earlier call caused the failure.
@@ -389,9 +389,9 @@ fn callcode_and_suicide_are_reported() {
                 function close() public { suicide(msg.sender); } }",
         )],
         expect![[r#"
-            error[delegatecall] 3: delegatecall can run anyone's code: run(owner, 0x)
+            warning[delegatecall] 3: delegatecall can run anyone's code: run(owner, 0x)
               The target is owner; with another argument, it is 0xb16b…2895. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
-            error[self-destruct] 4: contract can be destroyed by anyone: close()
+            warning[self-destruct] 4: contract can be destroyed by anyone: close()
               The recipient is alice; with another sender, it is bob. Any unprivileged account can do this and choose the recipient of the ether.
         "#]],
     );

@@ -211,7 +211,7 @@ fn a_stored_blockhash_is_information() {
                 payable(msg.sender).transfer(amount); } }",
         expect![[r#"
             information[block-number] 3: block value is a predictable source of randomness: pay()
-              Over the next blocks, the result of the same call rises and falls. Anyone can predict it, so it must not serve as a secret or a random number. Reported as information: the stored hash may only be an id.
+              Over the next blocks, the result of the same call rises and falls. Anyone can predict it, so it must not serve as a secret or a random number. Reported as information: the number may only be an id or a count.
         "#]],
     );
 }

@@ -98,7 +98,7 @@ fn a_callback_reuses_arguments_that_succeeded() {
     check(
         &vouchers(close),
         expect![[r#"
-        error[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), close() (alice reenters with move(bob, 1, 77777)), close()
+        warning[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), close() (alice reenters with move(bob, 1, 77777)), close()
           Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
     "#]],
     );
@@ -148,7 +148,7 @@ fn the_attacker_returns_the_erc_3156_value() {
     check(
         &lender(""),
         expect![[r#"
-            error[reentrancy] 8: call of a hook can be re-entered for a gain: deposit{value: 1 wei}(), lend(1) (alice reenters with deposit{value: 1 wei}() and returns 0x4391…8dd9)
+            warning[reentrancy] 8: call of a hook can be re-entered for a gain: deposit{value: 1 wei}(), lend(1) (alice reenters with deposit{value: 1 wei}() and returns 0x4391…8dd9)
               `balances[alice]` ends at 2; without reentrancy, it is 1. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );

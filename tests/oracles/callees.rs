@@ -105,8 +105,8 @@ fn a_handled_revert_is_no_warning() {
                 count++; }} }}"
         ),
         expect![[r#"
-            information[exception-disorder] 22: failure of the called contract goes unnoticed: compare(11)
-              The call reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value. Reported as information: no loss was shown, since the transaction pays nothing and changes no storage.
+            warning[exception-disorder] 22: failure of the called contract goes unnoticed: compare(11)
+              The call reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value.
         "#]],
     );
 }
@@ -119,8 +119,8 @@ fn an_ignored_failure_without_a_loss_is_information() {
                 address(b).call(abi.encodeCall(b.add, number)); }} }}"
         ),
         expect![[r#"
-            information[exception-disorder] 5: failure of the called contract goes unnoticed: add(11)
-              The call reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value. Reported as information: no loss was shown, since the transaction pays nothing and changes no storage.
+            warning[exception-disorder] 5: failure of the called contract goes unnoticed: add(11)
+              The call reverts; if it succeeds, the transaction takes the same path and has the same result. Check the call's return value.
         "#]],
     );
 }
@@ -148,9 +148,9 @@ fn a_jump_controlled_by_msg_value_is_reported() {
                 s.action(); }
             function take() external { payable(msg.sender).transfer(address(this).balance); } }",
         expect![[r#"
-            error[arbitrary-jump] 7: call can go on anywhere in the code: run{value: 1 wei}()
+            warning[arbitrary-jump] 7: call can go on anywhere in the code: run{value: 1 wei}()
               Any unprivileged account can make the call, and its input controls the jump destination.
-            error[ether-theft] 8: anyone can take ether: run{value: 12884901888 wei}(), take()
+            warning[ether-theft] 8: anyone can take ether: run{value: 12884901888 wei}(), take()
               The net gain of alice is 12884901888 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
         "#]],
     );
@@ -220,7 +220,7 @@ fn a_token_transfer_does_not_unlock_ether() {
             receive() external payable {}
             function go(Token token) external { require(msg.sender == owner); token.transfer(msg.sender, 1); } }",
         expect![[r#"
-            information[frozen-ether] 3: ether is frozen: receive{value: 1 wei}()
+            warning[frozen-ether] 3: ether is frozen: receive{value: 1 wei}()
               Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
         "#]],
     );
@@ -237,7 +237,7 @@ fn calls_and_creations_with_zero_value_do_not_unlock_ether() {
             function make() external { new Part(); }
             function go(address to, bytes calldata data) external { require(msg.sender == owner); Calls.run(to, data, 0); } }",
         expect![[r#"
-            information[frozen-ether] 5: ether is frozen: pay{value: 10 wei}()
+            warning[frozen-ether] 5: ether is frozen: pay{value: 10 wei}()
               Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
         "#]],
     );
@@ -264,7 +264,7 @@ fn an_unreachable_transfer_does_not_unlock_ether() {
         check(
             &chest(&way_out),
             expect![[r#"
-                information[frozen-ether] 2: ether is frozen: pay{value: 10 wei}()
+                warning[frozen-ether] 2: ether is frozen: pay{value: 10 wei}()
                   Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
             "#]],
         );
@@ -287,7 +287,7 @@ fn passing_the_amount_as_an_argument_does_not_unlock_ether() {
          contract A { Book book = new Book();
             function pay() external payable { require(msg.value > 9); book.note(msg.sender, msg.value / 2); } }",
         expect![[r#"
-            information[frozen-ether] 4: ether is frozen: pay{value: 10 wei}()
+            warning[frozen-ether] 4: ether is frozen: pay{value: 10 wei}()
               Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
         "#]],
     );

@@ -169,7 +169,7 @@ fn a_delegatecall_library_is_checked() {
         expect![[r#"
             error[layout-collision] 3: `zone` of Clock is written as `time` of Zone: set(0)
               Code run by DELEGATECALL stores a different variable in the same slot, so each overwrites the other. Move the proxy's variables to ERC-1967 slots, or declare them first in both contracts.
-            error[delegatecall] 6: delegatecall can run anyone's code: set(512), set(0)
+            warning[delegatecall] 6: delegatecall can run anyone's code: set(512), set(0)
               The target is address(0x200); with another argument, it is 0xb16b…2895. Any unprivileged account can choose the target of the `delegatecall`. The target's code can overwrite all storage and take the ether.
         "#]],
     );

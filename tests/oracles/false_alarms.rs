@@ -5,7 +5,6 @@ use crate::{
     given,
     support::{campaign::fuzz_with_errors, exploits::signed, sandbox::Sandbox, sequences, told},
 };
-use alloy_primitives::U256;
 use bellwether_source::project::Level;
 use bellwether_world::{
     input::{Callback, CallbackAction, Transaction},
@@ -18,10 +17,11 @@ fn a_division_by_an_empty_list_only_rejects_the_call() {
     let sale = |divisor: &str| {
         let source = format!(
             "pragma solidity ^0.8.0; contract A {{ uint stock = 2; uint price;
-            function close() external {{ stock = 0; price = 5; }}
+            function open() external {{ price = 5; }}
+            function close() external {{ stock = 0; }}
             function buy(uint[] calldata ids) external {{ require(price > 0 && ids.length <= stock); price = price / {divisor}; }} }}"
         );
-        reported(&source, "close(); alice: buy([])")
+        reported(&source, "open(); close(); alice: buy([])")
     };
     assert!(sale("ids.length").starts_with("information[compiler-check]"));
     assert!(sale("stock").starts_with("warning[compiler-check]"));
@@ -75,7 +75,7 @@ fn any_account_that_makes_up_its_balances_is_a_lying_token() {
                 ..call
             }
         }));
-        assert!(found.starts_with(if is_token { "information[overflow]" } else { "error[overflow]" }), "{found}");
+        assert!(found.starts_with(if is_token { "information[overflow]" } else { "warning[overflow]" }), "{found}");
         assert_eq!(found.contains("misreports its balances"), is_token, "{found}");
     }
 }
@@ -89,7 +89,7 @@ fn ether_that_was_sent_past_the_proxy_is_no_theft() {
     assert_eq!(found, "");
     let open = source.replace("admin == address(0) ||", "ready ||");
     let found = reported(&open, "a2.receive{value: 90000}(); alice: a2.sweep()");
-    assert!(found.starts_with("error[ether-theft]") && !found.contains("a2."), "{found}");
+    assert!(found.starts_with("warning[ether-theft]") && !found.contains("a2."), "{found}");
 }
 
 #[test]
@@ -171,23 +171,15 @@ fn a_setter_with_a_price_is_for_sale_even_at_zero() {
 }
 
 #[test]
-fn an_overflow_of_the_owners_making_is_no_error() {
+fn an_overflow_of_the_owners_setting_is_a_pattern() {
     let source = "pragma solidity ^0.8.0;
         contract A { address admin = msg.sender; address feed; uint discount; uint price;
             function set(address it, uint n) external { require(msg.sender == admin); (feed, discount) = (it, n); }
             function pass(address it) external { require(msg.sender == admin); admin = it; }
-            function quote() external { unchecked { price = 10000 - discount; } }
-            function sync(address) external { (, bytes memory said) = feed.staticcall('rate');
-                unchecked { price = 10000 - abi.decode(said, (uint)); } } }";
+            function quote() external { unchecked { price = 10000 - discount; } } }";
     for calls in ["set(owner, 10001); alice: quote()", "pass(bob); bob: set(owner, 10001); alice: quote()"] {
         assert!(reported(source, calls).starts_with("warning[overflow]"), "{calls}");
     }
-    let build = Sandbox::new(&format!("//- src/A.sol\n{source}")).build();
-    let found = told::text(&given::findings_after(&build, "A", "set(bob, 0); alice: sync(bob)", |call| {
-        let (account, answer) = (call.arguments[0].as_address().unwrap(), Some(U256::from(10001)));
-        Transaction { callback: Some(Box::new(Callback { account, action: CallbackAction::Answer, answer })), ..call }
-    }));
-    assert_eq!(found, "");
 }
 
 #[test]
@@ -241,7 +233,7 @@ fn withdrawals_that_a_callback_requests_and_collects_are_no_gain() {
     };
     assert_eq!(vault("queued[msg.sender] = 0; pay(n);"), "");
     let found = vault("pay(n); queued[msg.sender] = 0;");
-    assert!(found.starts_with("error[reentrancy]"), "{found}");
+    assert!(found.starts_with("warning[reentrancy]"), "{found}");
 }
 
 #[test]
@@ -263,7 +255,7 @@ fn an_account_that_was_granted_a_role_is_no_attacker() {
         "grant(alice); alice: point{value: 1}(alice); alice: run()",
     ] {
         assert_eq!(reported(&wallet("require(may[msg.sender]);"), calls), "", "{calls}");
-        assert!(reported(&wallet(""), calls).contains("error[delegatecall]"), "{calls}");
+        assert!(reported(&wallet(""), calls).contains("warning[delegatecall]"), "{calls}");
     }
 }
 
@@ -276,7 +268,7 @@ fn an_initializer_that_the_deployer_cannot_call_still_works_only_once() {
         );
         reported(&source, "alice: initialize(alice)")
     };
-    for (once, level) in [("require(!ready);", "information"), ("", "error")] {
+    for (once, level) in [("require(!ready);", "information"), ("", "warning")] {
         let found = found(once);
         assert!(found.starts_with(&format!("{level}[access-control]")), "{once}: {found}");
     }
@@ -364,7 +356,7 @@ fn a_victim_that_passes_the_attacker_as_its_pool_is_information() {
         findings.iter().filter(|it| it.violation.oracle == "reentrancy").map(|it| it.level.name()).min()
     };
     assert_eq!(found("Pool(pool).trade();"), Some("information"));
-    assert_eq!(found("if (pool.code.length > 0) Pool(pool).trade();"), Some("error"));
+    assert_eq!(found("if (pool.code.length > 0) Pool(pool).trade();"), Some("warning"));
 }
 
 #[test]
@@ -667,7 +659,8 @@ fn a_fee_that_the_debited_wallet_has_accepted_is_no_theft() {
 
 /// The oracles of the errors and warnings that a short search of `A` reports.
 fn alarms(mut sandbox: Sandbox) -> Vec<&'static str> {
-    let ended = fuzz_with_errors(&sandbox.build(), &sandbox.project().config, 1, 4_000, &["A"]);
+    let config = sandbox.project().config.overlay(told::with_patterns());
+    let ended = fuzz_with_errors(&sandbox.build(), &config, 1, 4_000, &["A"]);
     ended.findings.iter().filter(|it| it.level.is_serious()).map(|it| it.violation.oracle).collect()
 }
 

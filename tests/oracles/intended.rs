@@ -31,7 +31,7 @@ fn the_callers_empty_list_is_its_own_fault_behind_a_gate() {
         function prize(uint[] memory ids) external view gated(ids) returns (uint) { return head(prizes); }";
     check(members, "close(); alice: first([])", "information[compiler-check]");
     check(members, "close(); alice: share([])", "information[compiler-check]");
-    check(members, "close(); alice: prize([])", "warning[compiler-check]");
+    check(members, "close(); add(); close(); alice: prize([])", "warning[compiler-check]");
 }
 
 #[test]
@@ -50,10 +50,10 @@ fn an_invalid_instruction_may_reject_an_argument() {
     let members = |condition: &str| {
         format!(
             "uint nonce; function relay(uint n, uint fee) external {{
-                require(n == nonce++); if ({condition}) {{ assembly {{ invalid() }} }} }}"
+                nonce += n + 1; if ({condition}) {{ assembly {{ invalid() }} }} }}"
         )
     };
-    let calls = "relay(0, 0); relay(1, 9000000000000)";
+    let calls = "relay(0, 0); relay(0, 9000000000000)";
     check(&members("gasleft() <= fee / 63"), calls, "information[compiler-check]");
     check(&members("nonce > 1"), calls, "warning[compiler-check]");
 }
@@ -85,7 +85,7 @@ fn anyone_may_destroy_a_contract_that_its_owner_has_closed() {
         function take() external { require(closed); selfdestruct(payable(msg.sender)); }";
     check(members, "close(); alice: sweep()", "information[self-destruct]");
     check(members, "abandon(); alice: sweep()", "warning[self-destruct]");
-    check(members, "close(); alice: take()", "error[self-destruct]");
+    check(members, "close(); alice: take()", "warning[self-destruct]");
 }
 
 #[test]
@@ -140,7 +140,7 @@ fn an_old_getter_is_not_blamed_on_the_function_that_shares_its_code() {
 fn wraps_that_cancel_within_an_expression_give_the_exact_result() {
     let members = "uint n; function set(uint a, uint b, uint c) external { unchecked { n = c + (a - b) * 3; } }";
     check(members, "alice: set(1, 5, 20)", "");
-    check(members, "alice: set(1, 5, 2)", "error[overflow]");
+    check(members, "alice: set(1, 5, 2)", "warning[overflow]");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use crate::{
 };
 use expect_test::expect;
 
-const THEFT: &str = "error[ether-theft]";
+const THEFT: &str = "warning[ether-theft]";
 
 fn bank(take: &str, calls: &str) -> String {
     let source = format!(
@@ -87,7 +87,7 @@ fn erc721() {
             require(ownerOf[id] == from); ownerOf[id] = to; balanceOf[from]--; balanceOf[to]++; emit Transfer(from, to, id); }
     }";
     expect![[r#"
-        error[ether-theft] The net gain of alice is 1 of `token`; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes what belongs to another account.
+        warning[ether-theft] The net gain of alice is 1 of `token`; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes what belongs to another account.
     "#]].assert_eq(&vault(token, "token.transferFrom(from, to, n)", "bob: token.mint(50)"));
 }
 
@@ -101,7 +101,7 @@ fn erc1155() {
             balanceOf[from][id] -= n; balanceOf[to][id] += n; emit TransferSingle(msg.sender, from, to, id, n); }
     }";
     expect![[r#"
-        error[ether-theft] The net gain of alice is 50 of id 3 of `token`; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses the amount.
+        warning[ether-theft] The net gain of alice is 50 of id 3 of `token`; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses the amount.
     "#]].assert_eq(&vault(token, "token.safeTransferFrom(from, to, 3, n, '')", "bob: token.mint(50)"));
 }
 

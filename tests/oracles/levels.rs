@@ -1,10 +1,12 @@
-//! What lowers the level of a finding, each beside the near miss that keeps its level.
+//! The level of each kind of evidence, and what lowers it, each beside the near miss that keeps its level.
 
 use crate::{
     given::{explained, findings, findings_after, verdict},
     support::{sandbox::Sandbox, sequences, told},
 };
+use bellwether_source::project::{Config, Level};
 use bellwether_world::input::{Callback, CallbackAction, Transaction};
+use std::sync::Arc;
 
 /// Asserts that the calls on contract `A` give one finding, which begins and ends like this.
 #[track_caller]
@@ -13,35 +15,66 @@ fn check(source: &str, calls: &str, verdict: &str, reason: &str) {
     assert!(text.lines().count() == 1 && text.starts_with(verdict) && text.trim_end().ends_with(reason), "{text}");
 }
 
+/// The findings of some calls on contract `A` under these settings, each as level and oracle.
+fn levels(source: &str, calls: &str, config: &Config) -> String {
+    let harness = Arc::new(sequences::harness(&Sandbox::single(source).build(), "A"));
+    let found = sequences::triage(&harness, config, &sequences::parse(&harness, calls));
+    found.iter().map(|it| format!("{}[{}]", it.level, it.violation.oracle)).collect()
+}
+
 #[test]
-fn names_and_comments_lower_an_overflow_by_whole_words() {
-    for (name, comment, level, reason) in [
-        ("withdraw", "", "error", "Every user can do it."),
-        ("rawSub", "", "information", "the name `rawSub` suggests that wrapping is intended."),
-        ("sub", "underflow is desired", "information", "a comment says that wrapping is intended."),
-        ("sub", "underflow isn't intended", "error", "Every user can do it."),
-        ("sub", "an unexpected underflow", "error", "Every user can do it."),
-    ] {
-        let source = format!(
-            "contract A {{ uint256 n; function {name}(uint256 x) external {{ unchecked {{ n -= x; }} // {comment}\n}} }}"
-        );
-        check(&source, &format!("alice: {name}(1)"), &format!("{level}[overflow]"), reason);
+fn a_pattern_is_information_unless_its_level_is_configured_or_an_edit_is_checked() {
+    let source = "contract A { uint256 n; function sub(uint256 x) external { unchecked { n -= x; } }
+        function relay(address to) external payable { to.call{value: msg.value}(''); } }";
+    for (calls, oracle) in [("alice: sub(1)", "overflow"), ("alice: relay{value: 1}(bob)", "unchecked-call")] {
+        assert_eq!(levels(source, calls, &Config::default()), format!("information[{oracle}]"));
+        assert_eq!(levels(source, calls, &told::with_patterns()), format!("warning[{oracle}]"));
+        for level in [Level::Error, Level::Warning, Level::Information] {
+            let config = Config { oracles: [(oracle.to_owned(), level)].into(), ..told::with_patterns() };
+            assert_eq!(levels(source, calls, &config), format!("{level}[{oracle}]"));
+        }
     }
 }
 
 #[test]
-fn only_real_comments_say_that_wrapping_is_intended() {
-    let source = |remark: &str| {
-        format!("contract A {{ uint256 n; function sub(uint256 x) external {{ {remark} unchecked {{ n -= x; }} }} }}")
-    };
-    check(&source("/* underflow is desired */"), "alice: sub(1)", "information[overflow]", "wrapping is intended.");
-    check(&source("require(x > 0, '// underflow is desired');"), "alice: sub(1)", "error[overflow]", "can do it.");
+fn an_overflow_that_creates_tokens_is_harm() {
+    let source = "contract A { mapping(address => uint) public balanceOf; uint moved;
+        function give(address to, uint n) external { unchecked { balanceOf[msg.sender] -= n; } balanceOf[to] += n; }
+        function count(uint n) external { unchecked { moved -= n; } } }";
+    assert_eq!(levels(source, "alice: give(bob, 5)", &Config::default()), "warning[overflow]");
+    assert_eq!(levels(source, "alice: count(5)", &Config::default()), "information[overflow]");
 }
 
 #[test]
-fn an_overflow_of_an_accumulator_is_information() {
-    let source = "contract A { uint256 feeGrowth; function sub(uint256 n) external { unchecked { feeGrowth -= n; } } }";
-    check(source, "alice: sub(1)", "information[overflow]", "meant to wrap.");
+fn a_broken_convention_of_a_token_is_a_pattern_and_hides_no_harm() {
+    let token = |body: &str| {
+        format!(
+            "contract A {{ mapping(address => uint) public balanceOf; mapping(address => mapping(address => uint)) public allowance;
+            event Transfer(address indexed from, address indexed to, uint n);
+            constructor() {{ balanceOf[msg.sender] = 1e20; }}
+            function transfer(address to, uint n) external returns (bool) {{ {body} return true; }} }}"
+        )
+    };
+    let silent = token("balanceOf[msg.sender] -= n; balanceOf[to] += n;");
+    assert_eq!(levels(&silent, "transfer(bob, 5)", &Config::default()), "information[token-standard]");
+    let doubling = token("uint had = balanceOf[to]; balanceOf[msg.sender] -= n; balanceOf[to] = had + n;");
+    assert_eq!(levels(&doubling, "transfer(bob, 5)", &Config::default()), "warning[token-standard]");
+}
+
+#[test]
+fn a_new_owner_is_harm_if_the_caller_chooses_it_and_it_guards_something() {
+    let guarded = "uint fee; function tune(uint n) external { require(msg.sender == owner); fee = n + 1; }";
+    for (new_owner, members, level) in [
+        ("msg.sender", guarded, "warning"),
+        ("address(0)", guarded, "warning"),
+        ("msg.sender", "", "information"),
+        ("address(this)", "", "information"),
+    ] {
+        let source = format!(
+            "contract A {{ address public owner = msg.sender; {members} function set() external {{ owner = {new_owner}; }} }}"
+        );
+        assert_eq!(levels(&source, "alice: set()", &Config::default()), format!("{level}[access-control]"), "{source}");
+    }
 }
 
 #[test]
@@ -61,20 +94,13 @@ fn an_overflow_that_the_owner_must_sign_is_information() {
         )))
     };
     assert!(findings("== owner").contains("information[overflow]"));
-    assert!(findings("!= address(0)").contains("error[overflow]"));
+    assert!(findings("!= address(0)").contains("warning[overflow]"));
 }
 
 #[test]
 fn an_assert_about_the_sender_is_an_error_even_if_that_sender_has_no_ether() {
     let source = "contract A { receive() external payable { assert(msg.sender == address(0xbeef)); } }";
     check(source, "alice: receive{value: 1}()", "error[assertion]", "These calls make the assertion fail.");
-}
-
-#[test]
-fn an_ignored_result_without_a_loss_is_information() {
-    let source = "contract A { function relay(address to) external payable { to.call{value: msg.value}(''); } }";
-    check(source, "alice: relay(bob)", "information[unchecked-call]", "changes no storage.");
-    check(source, "alice: relay{value: 1}(bob)", "warning[unchecked-call]", "return value.");
 }
 
 #[test]
@@ -110,7 +136,7 @@ fn a_division_by_zero_is_information_while_the_pool_is_empty() {
         function leave() external { supply = 0; }
         function price() external view returns (uint256) { return opened == 0 ? 0 : 1e18 / supply; }
         function last() external view returns (uint256) { return address(this).balance == 0 ? 0 : 1e18 / supply; } }";
-    check(source, "open(81723); price()", "information[compiler-check]", "nothing has been deposited yet.");
+    check(source, "open(81723); price()", "information[compiler-check]", "has never passed.");
     check(source, "join{value: 5}(); leave(); last()", "warning[compiler-check]", "avoid it.");
 }
 
@@ -132,7 +158,7 @@ fn an_overflow_that_needs_a_stubs_values_is_information() {
     let most = "115792089237316195423570985008687907853269984665640564039457584007913129639934";
     let calls = format!("rate.rate() returns 1; alice: mint(5); alice: mint({most})");
     check(source, &calls, "information[overflow]", "add the real contract to `[world]`.");
-    check(source, "rate.rate() returns 1; alice: burn(5)", "error[overflow]", "Every user can do it.");
+    check(source, "rate.rate() returns 1; alice: burn(5)", "warning[overflow]", "Every user can do it.");
 }
 
 #[test]
@@ -188,15 +214,15 @@ fn a_proxy_that_is_open_until_initialized_is_information() {
         "information[delegatecall]",
         "disable it on an implementation.",
     );
-    check(&proxy(""), "alice: bind(alice)", "error[delegatecall]", "take the ether.");
+    check(&proxy(""), "alice: bind(alice)", "warning[delegatecall]", "take the ether.");
 }
 
 #[test]
-fn stored_randomness_is_a_warning_once_it_decides_a_payout() {
+fn stored_randomness_is_a_pattern_once_it_decides_a_payout() {
     let source = "contract A { address winner;
         function draw(address one, address other) external payable { winner = block.number % 2 == 0 ? one : other; }
         function pay() external { payable(winner).transfer(1); } }";
-    check(source, "draw{value: 1}(alice, bob)", "information[block-number]", "may only count turns.");
+    check(source, "draw{value: 1}(alice, bob)", "information[block-number]", "may only be an id or a count.");
     let build = Sandbox::single(source).build();
     let [found] = &findings(&build, "A", "draw{value: 1}(alice, bob); pay()")[..] else { panic!("one finding") };
     let related: Vec<_> =
@@ -205,21 +231,21 @@ fn stored_randomness_is_a_warning_once_it_decides_a_payout() {
 }
 
 #[test]
-fn a_reentrant_gain_is_an_error_only_if_it_can_be_cashed_in() {
+fn a_reentrant_gain_is_a_warning_only_if_it_can_be_cashed_in() {
     let source = |more: &str| {
         format!("contract A {{ uint count; mapping(address => uint) kept; {more}
             function run() external payable {{ count++; (bool ok,) = msg.sender.call{{value: msg.value}}(''); require(ok); kept[msg.sender] += count; }} }}")
     };
     let cash = "function take() external { uint n = kept[msg.sender]; kept[msg.sender] = 0; payable(msg.sender).transfer(n); }";
     check(&source(""), "alice: run{value: 2}()", "information[reentrancy]", "it may be a debt or a count.");
-    check(&source(cash), "alice: run{value: 2}()", "error[reentrancy]", "");
+    check(&source(cash), "alice: run{value: 2}()", "warning[reentrancy]", "");
 }
 
 #[test]
-fn a_compiler_check_needs_a_call_that_changed_its_operand() {
+fn a_compiler_check_that_has_never_passed_is_a_guard() {
     let source = "contract A { bool isOpen; uint[] list; uint last; function open() external { isOpen = true; }
         function pick(uint at) external { require(isOpen); last = list[at]; } function add() external { list.push(); } }";
-    check(source, "open(); pick(0)", "information[compiler-check]", "no earlier call changed the failing operand.");
+    check(source, "open(); pick(0)", "information[compiler-check]", "has never passed.");
     let forwarding = "contract Logic { bool isOpen; uint[] list; uint last; function add() external { list.push(); }
             function pick(uint at) external { require(isOpen); last = list[at]; } }
         contract A { bool isOpen; address immutable logic = address(new Logic()); function open() external { isOpen = true; }
@@ -227,16 +253,11 @@ fn a_compiler_check_needs_a_call_that_changed_its_operand() {
                 if (!ok) assembly { revert(add(why, 32), mload(why)) } } }";
     let selector = &alloy_primitives::keccak256("pick(uint256)").to_string()[..10];
     let calls = format!("open(); fallback({selector}{:064x})", 3);
-    check(forwarding, &calls, "information[compiler-check]", "no earlier call changed the failing operand.");
+    check(forwarding, &calls, "information[compiler-check]", "has never passed.");
     let source = "interface IFeed { function all() external view returns (uint[] memory); }
         contract A { IFeed feed; bool isOpen; uint last; constructor(IFeed it) { feed = it; } function open() external { isOpen = true; }
             function pick() external { require(isOpen); last = feed.all()[0]; } }";
-    check(
-        source,
-        "open(); feed.all() returns []; pick()",
-        "information[compiler-check]",
-        "add the real contract to `[world]`.",
-    );
+    check(source, "open(); feed.all() returns []; pick()", "information[compiler-check]", "to `[world]`.");
 }
 
 #[test]

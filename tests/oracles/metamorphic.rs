@@ -12,28 +12,28 @@ const CALLS: &str = "bob: deposit{value: 9000}(); alice: deposit{value: 1000}();
 
 const CASES: [Case; 9] = [
     Case {
-        verdict: "error[ether-theft]",
+        verdict: "warning[ether-theft]",
         bodies: [
             "payable(msg.sender).transfer(2 * NET);",
             "credit[msg.sender] -= amount; payable(msg.sender).transfer(NET);",
         ],
     },
     Case {
-        verdict: "error[ether-theft]",
+        verdict: "warning[ether-theft]",
         bodies: [
             "require(credit[msg.sender] > 0); amount = address(this).balance / 2; payable(msg.sender).transfer(NET);",
             "amount = credit[msg.sender] / 2; credit[msg.sender] -= amount; payable(msg.sender).transfer(NET);",
         ],
     },
     Case {
-        verdict: "error[overflow]",
+        verdict: "warning[overflow]",
         bodies: [
             "amount = 2 * NET; unchecked { credit[msg.sender] -= amount; }",
             "amount = 2 * NET; credit[msg.sender] -= amount;",
         ],
     },
     Case {
-        verdict: "error[reentrancy]",
+        verdict: "warning[reentrancy]",
         bodies: [
             "amount = credit[msg.sender]; (bool ok,) = msg.sender.call{value: NET}(''); require(ok); credit[msg.sender] = 0;",
             "amount = credit[msg.sender]; credit[msg.sender] = 0; (bool ok,) = msg.sender.call{value: NET}(''); require(ok);",
@@ -61,7 +61,7 @@ const CASES: [Case; 9] = [
         ],
     },
     Case {
-        verdict: "error[self-destruct]",
+        verdict: "warning[self-destruct]",
         bodies: [
             "if (NET > 0) selfdestruct(payable(msg.sender));",
             "if (NET > 0 && msg.sender == BOB) selfdestruct(payable(msg.sender));",

@@ -19,7 +19,7 @@ fn a_huge_payment_in_a_token_without_code_is_information() {
     .build();
     let huge = format!("0x4{}", "0".repeat(63));
     assert_eq!(given::verdict(&build, "Stakes", &format!("alice: stake({huge})")), "information[overflow]");
-    assert_eq!(given::verdict(&build, "Stakes", &format!("alice: claim({huge})")), "error[overflow]");
+    assert_eq!(given::verdict(&build, "Stakes", &format!("alice: claim({huge})")), "warning[overflow]");
 }
 
 const SAVER: &str = "//- foundry.toml
@@ -89,5 +89,5 @@ fn an_attacker_who_robs_only_a_mock_is_information() {
         given::verdict(&build, "Saver in SaverTest", &calls)
     };
     assert_eq!(verdict("alice: pool.mint(alice, 9); alice: pool.redeem(9)"), "information[ether-theft]");
-    assert_eq!(verdict("alice: take(9)"), "error[ether-theft]");
+    assert_eq!(verdict("alice: take(9)"), "warning[ether-theft]");
 }

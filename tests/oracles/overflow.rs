@@ -28,11 +28,11 @@ fn a_wrapped_product_passes_a_payment_check() {
                 require(msg.value == count * 1 ether);
                 sold[msg.sender] += count; } }",
         expect![[r#"
-            information[frozen-ether] 2: ether is frozen: buy{value: 1 ether}(1)
+            warning[frozen-ether] 2: ether is frozen: buy{value: 1 ether}(1)
               Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
-            error[overflow] 4: product can wrap around: buy(2^238)
+            warning[overflow] 4: product can wrap around: buy(2^238)
               2^238 * 1e18 is ≈4.417e89, which wraps to 0 in uint256. With the result capped at 2^256 − 1, the call reverts: only the wrong result lets it through. Every user can do it.
-            error[overflow] 5: sum can wrap around: buy(2^255), buy(2^255)
+            warning[overflow] 5: sum can wrap around: buy(2^255), buy(2^255)
               2^255 + 2^255 is 2^256, which wraps to 0 in uint256. `sold[alice]` becomes 0; with the result capped at 2^256 − 1, it becomes 2^256 − 1. Every user can do it.
         "#]],
     );
@@ -45,7 +45,7 @@ fn a_stored_underflow_is_reported() {
             function take(uint256 amount) external {
                 unchecked { balances[msg.sender] -= amount; } } }",
         expect![[r#"
-            error[overflow] 4: difference can wrap around: take(1)
+            warning[overflow] 4: difference can wrap around: take(1)
               0 - 1 is -1, which wraps to 2^256 − 1 in uint256. `balances[alice]` becomes 2^256 − 1; with the result capped at 0, it becomes 0. Every user can do it.
         "#]],
     );
@@ -58,7 +58,7 @@ fn a_uint8_overflow_is_reported() {
             function add(uint8 more) external {
                 unchecked { count += more; } } }",
         expect![[r#"
-            error[overflow] 4: sum can wrap around: add(1), add(255)
+            warning[overflow] 4: sum can wrap around: add(1), add(255)
               1 + 255 is 256, which wraps to 0 in uint8. `count` becomes 0; with the result capped at 255, it becomes 255. Every user can do it.
         "#]],
     );
@@ -78,7 +78,7 @@ fn an_unsigned_difference_compared_with_zero_is_reported() {
                     done[msg.sender] = true; }} }}"
             ),
             expect![[r#"
-                error[overflow] 4: difference can wrap around: spend(1)
+                warning[overflow] 4: difference can wrap around: spend(1)
                   0 - 1 is -1, which wraps to 2^256 − 1 in uint256. It is compared with 0, and no uint256 is below that: the condition holds, whatever is subtracted. Every user can do it.
             "#]],
         );
@@ -105,7 +105,7 @@ fn a_stored_overflow_in_assembly_is_reported() {
                 let sum := add(sload(total.slot), amount)
                 sstore(total.slot, sum) } } }",
         expect![[r#"
-            error[overflow] 4: sum can wrap around: add(1), add(2^256 − 1)
+            warning[overflow] 4: sum can wrap around: add(1), add(2^256 − 1)
               1 + (2^256 − 1) is 2^256, which wraps to 0 in uint256. `total` becomes 0; with the result capped at 2^256 − 1, it becomes 2^256 − 1. Every user can do it.
         "#]],
     );
@@ -119,7 +119,7 @@ fn a_wrapped_payment_is_reported() {
             unchecked { payable(msg.sender).transfer(count * 2); } } }";
     let build = Sandbox::single(source).build();
     let wraps = format!("alice: pay{{value: 101}}({})", U256::ONE << 255);
-    assert_eq!(given::verdict(&build, "A", &wraps), "error[overflow]");
+    assert_eq!(given::verdict(&build, "A", &wraps), "warning[overflow]");
     assert_eq!(given::verdict(&build, "A", "alice: pay{value: 101}(50)"), "");
 }
 
@@ -342,10 +342,10 @@ fn intentionally_wrapping_counters_are_information() {
                 total += amount; // overflow is desired
             } } }",
         expect![[r#"
-            information[overflow] 6: difference can wrap around: elapsed(0, 1), elapsed(0, 0)
-              0 - 1 is -1, which wraps to 4294967295 in uint32. `total` becomes 4294967295; with the result capped at 0, it becomes 0. Reported as information: the operands' names suggest an accumulator or a clock that is meant to wrap.
-            information[overflow] 9: sum can wrap around: elapsed(0, 1), add(2^256 − 1)
-              1 + (2^256 − 1) is 2^256, which wraps to 0 in uint256. `total` becomes 0; with the result capped at 2^256 − 1, it becomes 2^256 − 1. Reported as information: a comment says that wrapping is intended.
+            warning[overflow] 6: difference can wrap around: elapsed(0, 1), elapsed(0, 0)
+              0 - 1 is -1, which wraps to 4294967295 in uint32. `total` becomes 4294967295; with the result capped at 0, it becomes 0. Every user can do it.
+            warning[overflow] 9: sum can wrap around: elapsed(0, 1), add(2^256 − 1)
+              1 + (2^256 − 1) is 2^256, which wraps to 0 in uint256. `total` becomes 0; with the result capped at 2^256 − 1, it becomes 2^256 − 1. Every user can do it.
         "#]],
     );
 }
@@ -359,7 +359,7 @@ fn an_overflow_in_a_fallback_is_reported() {
         contract A { B b = new B();
             function poke() external { (bool ok,) = address(b).call(\"\"); require(ok); } }",
         expect![[r#"
-            error[overflow] 4: difference can wrap around: fallback(0x)
+            warning[overflow] 4: difference can wrap around: fallback(0x)
               0 - 1 is -1, which wraps to 2^256 − 1 in uint256. `total` becomes 2^256 − 1; with the result capped at 0, it becomes 0. Every user can do it.
         "#]],
     );
@@ -377,7 +377,7 @@ fn an_overflow_that_bypasses_safe_math_is_reported() {
                 balances[one] = each;
                 balances[other] = each; } }",
         expect![[r#"
-            error[overflow] 5: product can wrap around: hand(address(0), owner, 2^255)
+            warning[overflow] 5: product can wrap around: hand(address(0), owner, 2^255)
               2 * 2^255 is 2^256, which wraps to 0 in uint256. With the result capped at 2^256 − 1, the call reverts: only the wrong result lets it through. Every user can do it.
             information[assertion] 6: a library's guard can refuse this: hand(owner, owner, 1)
               The check only rejects invalid arguments: `hand(owner, owner, 0)` passes.
@@ -397,7 +397,7 @@ fn a_wrapped_price_in_assembly_is_reported() {
                 berths[msg.sender] += units; }
             function collect() external { payable(address(1)).transfer(address(this).balance); } }",
         expect![[r#"
-            error[overflow] 5: product can wrap around: reserve(2^238)
+            warning[overflow] 5: product can wrap around: reserve(2^238)
               2^238 * 1e18 is ≈4.417e89, which wraps to 0 in uint256. With the result capped at 2^256 − 1, the call reverts: only the wrong result lets it through. Every user can do it.
         "#]],
     );
@@ -415,7 +415,7 @@ fn a_wrapped_amount_in_assembly_is_reported() {
                 balances[msg.sender] -= amount;
                 balances[to] += net; } }",
         expect![[r#"
-            error[overflow] 7: difference can wrap around: give(alice, 0)
+            warning[overflow] 7: difference can wrap around: give(alice, 0)
               0 - 1000 is -1000, which wraps to 2^256 − 1000 in uint256. `balances[alice]` becomes 2^256 − 1000; with the result capped at 0, it becomes 0. Every user can do it.
         "#]],
     );
@@ -432,7 +432,7 @@ fn a_wrapped_duration_in_assembly_is_reported() {
                 assembly { time := sub(end, timestamp()) }
                 left[msg.sender] = time; } }",
         expect![[r#"
-            error[overflow] 7: difference can wrap around: open(), back()
+            warning[overflow] 7: difference can wrap around: open(), back()
               1700000005 - 1700000006 is -1, which wraps to 2^256 − 1 in uint256. `left[alice]` becomes 2^256 − 1; with the result capped at 0, it becomes 0. Every user can do it.
         "#]],
     );
@@ -463,8 +463,8 @@ fn a_function_named_for_wrapping_is_information() {
             function wrapAdd(uint256 a, uint256 b) internal pure returns (uint256) { unchecked { return a + b; } }
             function add(uint256 amount) external { total = wrapAdd(total, amount); } }",
         expect![[r#"
-            information[overflow] 3: sum can wrap around: add(1e77), add(1e77)
-              1e77 + 1e77 is 2e77, which wraps to ≈8.420e76 in uint256. `total` becomes ≈8.420e76; with the result capped at 2^256 − 1, it becomes 2^256 − 1. Reported as information: the name `wrapAdd` suggests that wrapping is intended.
+            warning[overflow] 3: sum can wrap around: add(1e77), add(1e77)
+              1e77 + 1e77 is 2e77, which wraps to ≈8.420e76 in uint256. `total` becomes ≈8.420e76; with the result capped at 2^256 − 1, it becomes 2^256 − 1. Every user can do it.
         "#]],
     );
 }
@@ -500,7 +500,7 @@ fn a_token_balance_is_no_privilege() {
     for excess in [0_u64, 1] {
         let pay = format!("pay(owner, alice, {})", (U256::ONE << 255_usize) + U256::from(excess));
         assert!(!given::verdict(&open, "A", &pay).contains("information[overflow]"));
-        assert!(given::verdict(&open, "A", &format!("transfer(bob, 2); bob: {pay}")).contains("error[overflow]"));
+        assert!(given::verdict(&open, "A", &format!("transfer(bob, 2); bob: {pay}")).contains("warning[overflow]"));
         assert!(given::verdict(&guarded, "A", &pay).contains("information[overflow]"));
     }
 }
@@ -510,6 +510,6 @@ fn an_overflow_of_the_only_holder_is_shown_with_a_user() {
     let build = Sandbox::single(&batch_token("n == 2 ** 255 + 1e20")).build();
     for seed in campaign::SEEDS {
         let found = told::text(&campaign::fuzz_build(&build, &Config::default(), seed, 3_000).findings);
-        assert!(found.contains("error[overflow]"), "seed {seed}: {found}");
+        assert!(found.contains("warning[overflow]"), "seed {seed}: {found}");
     }
 }

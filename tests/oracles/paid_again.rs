@@ -57,7 +57,7 @@ fn a_repeatable_bonus_is_theft() {
     thefts(
         &bonus("", ""),
         expect![[r#"
-            error[ether-theft] 30: anyone can take tokens: fund(1), lock(10), claim()
+            warning[ether-theft] 30: anyone can take tokens: fund(1), lock(10), claim()
               The net gain of alice is 1 of `token`; without the attacker's calls, it is 0. Any unprivileged account can do this, and is paid again each time it repeats the call.
         "#]],
     );
@@ -92,7 +92,7 @@ fn a_repeatable_refund_is_theft() {
     thefts(
         &tickets("require(paid[msg.sender] >= n * 100);", ""),
         expect![[r#"
-            error[ether-theft] 13: anyone can take ether: buy{value: 100 wei}(1), buy{value: 100 wei}(1), giveBack(1), giveBack(1)
+            warning[ether-theft] 13: anyone can take ether: buy{value: 100 wei}(1), buy{value: 100 wei}(1), giveBack(1), giveBack(1)
               The net gain of alice is 100 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses its profit, without risk or delay.
         "#]],
     );
@@ -180,7 +180,7 @@ fn a_refund_from_deposits_for_other_ids_is_theft() {
     thefts(
         &tools(""),
         expect![[r#"
-            error[ether-theft] 13: anyone can take ether: borrow{value: 5 wei}(0), borrow{value: 5 wei}(1), giveBack(1), giveBack(1)
+            warning[ether-theft] 13: anyone can take ether: borrow{value: 5 wei}(0), borrow{value: 5 wei}(1), giveBack(1), giveBack(1)
               The net gain of alice is 5 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and is paid again each time it repeats the call.
         "#]],
     );

@@ -25,7 +25,7 @@ fn an_update_after_the_payment_is_reported() {
                 require(ok);
                 balances[msg.sender] = 0; } }",
         expect![[r#"
-            error[reentrancy] 6: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw() (alice reenters with the same call)
+            warning[reentrancy] 6: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw() (alice reenters with the same call)
               Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
@@ -42,9 +42,9 @@ fn an_update_after_the_payment_is_reported_before_0_8() {
                 require(msg.sender.call.value(amount)());
                 balances[msg.sender] -= amount; } }",
         expect![[r#"
-            error[reentrancy] 6: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw(1) (alice reenters with the same call)
+            warning[reentrancy] 6: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw(1) (alice reenters with the same call)
               Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
-            error[overflow] 7: difference can wrap around: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw(1) (alice reenters with the same call)
+            warning[overflow] 7: difference can wrap around: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw(1) (alice reenters with the same call)
               0 - 1 is -1, which wraps to 2^256 − 1 in uint256. `balances[alice]` becomes 2^256 − 1; with the result capped at 0, it becomes 0. Every user can do it.
         "#]],
     );
@@ -69,7 +69,7 @@ fn cross_function_reentrancy_is_reported() {
                 balances[msg.sender] = 0;
                 locked = false; } }",
         expect![[r#"
-            error[reentrancy] 13: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw() (alice reenters with transfer(bob, 1)), withdraw()
+            warning[reentrancy] 13: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), withdraw() (alice reenters with transfer(bob, 1)), withdraw()
               Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
@@ -89,7 +89,7 @@ fn a_transfer_beside_the_reentered_call_is_not_reported() {
                 balances[msg.sender] = 0;
                 if (fee > 0) payable(msg.sender).transfer(fee); } }",
         expect![[r#"
-            error[reentrancy] 8: call can be re-entered for a gain: deposit{value: 10 wei}(), deposit{value: 10 wei}(), withdraw() (alice reenters with the same call)
+            warning[reentrancy] 8: call can be re-entered for a gain: deposit{value: 10 wei}(), deposit{value: 10 wei}(), withdraw() (alice reenters with the same call)
               Without reentrancy, the same calls leave the attackers with 5 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
@@ -160,7 +160,7 @@ fn cross_contract_reentrancy_is_reported() {
     check(
         &vault("1 wei"),
         expect![[r#"
-            error[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), redeem() (alice reenters with shares.transfer(bob, 1)), redeem()
+            warning[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 wei}(), deposit{value: 1 wei}(), redeem() (alice reenters with shares.transfer(bob, 1)), redeem()
               Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
@@ -172,7 +172,7 @@ fn a_callback_transfers_the_attackers_stored_balance() {
     check(
         &vault("1 gwei"),
         expect![[r#"
-            error[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 gwei}(), deposit{value: 1 gwei}(), redeem() (alice reenters with shares.transfer(bob, 1)), redeem()
+            warning[reentrancy] 11: call can be re-entered for a gain: deposit{value: 1 gwei}(), deposit{value: 1 gwei}(), redeem() (alice reenters with shares.transfer(bob, 1)), redeem()
               Without reentrancy, the same calls leave the attackers with 1 gwei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
         "#]],
     );
@@ -217,7 +217,7 @@ fn a_second_mint_from_a_receiver_hook_is_reported() {
             "function take() external { require(!served[msg.sender]); hand(msg.sender); served[msg.sender] = true; }",
         ),
         expect![[r#"
-            error[reentrancy] 9: call of a hook can be re-entered for a gain: take() (alice reenters with the same call)
+            warning[reentrancy] 9: call of a hook can be re-entered for a gain: take() (alice reenters with the same call)
               `balanceOf[alice]` ends at 2; without reentrancy, it is 1. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
@@ -266,7 +266,7 @@ fn a_second_purchase_during_a_refund_is_reported() {
     check(
         &sale("pay_back(); note();"),
         expect![[r#"
-            error[reentrancy] 4: payment can be re-entered for a gain: mint{value: 101 wei}() (alice reenters with the same call)
+            warning[reentrancy] 4: payment can be re-entered for a gain: mint{value: 101 wei}() (alice reenters with the same call)
               `balanceOf[alice]` ends at 2; without reentrancy, it is 1. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
@@ -407,7 +407,7 @@ fn repaying_a_flash_loan_as_a_deposit_is_reported() {
             function lend(uint256 amount) external {",
         ),
         expect![[r#"
-            error[reentrancy] 9: call of a hook can be re-entered for a gain: lend(1) (alice reenters with deposit{value: 1 wei}())
+            warning[reentrancy] 9: call of a hook can be re-entered for a gain: lend(1) (alice reenters with deposit{value: 1 wei}())
               `balances[alice]` ends at 1; without reentrancy, it is 0. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state. It needs this setup, which is not the default one.
         "#]],
     );
@@ -449,7 +449,7 @@ fn a_balance_cached_across_a_hook_is_reported() {
             "uint256 before = supplied[msg.sender]; pull(msg.sender, amount); supplied[msg.sender] = before + amount;",
         ),
         expect![[r#"
-            error[reentrancy] 8: call of a hook can be re-entered for a gain: deposit{value: 1 wei}(), supply(1), supply(1) (alice reenters with redeem(1))
+            warning[reentrancy] 8: call of a hook can be re-entered for a gain: deposit{value: 1 wei}(), supply(1), supply(1) (alice reenters with redeem(1))
               `supplied[alice]` ends at 2; without reentrancy, it is 1. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
@@ -494,7 +494,7 @@ fn borrowing_while_collateral_is_withdrawn_is_reported() {
                 gold.give(msg.sender, id); bars[msg.sender]--; }",
         ),
         expect![[r#"
-            error[reentrancy] 9: call of a hook can be re-entered for a gain: mint{value: 1 gwei}(), give(pawnbroker, 0), pawnbroker.fund{value: 1000 wei}(), pawnbroker.take(0) (alice reenters with pawnbroker.borrow())
+            warning[reentrancy] 9: call of a hook can be re-entered for a gain: mint{value: 1 gwei}(), give(pawnbroker, 0), pawnbroker.fund{value: 1000 wei}(), pawnbroker.take(0) (alice reenters with pawnbroker.borrow())
               `pawnbroker: debts[alice]` ends at 1000; without reentrancy, it is 0. No order or subset of the same calls gives the attacker as much: the re-entered function reads stale state.
         "#]],
     );
@@ -531,7 +531,7 @@ fn reentrancy_can_break_an_assertion() {
 }
 
 #[test]
-fn read_only_reentrancy_with_a_victim_is_an_error() {
+fn read_only_reentrancy_with_a_victim_is_a_gain() {
     check(
         "contract Pool { mapping(address => uint256) public shares; mapping(address => mapping(address => uint256)) public allowance;
             uint256 public total; uint256 public reserve; bool locked;
@@ -558,7 +558,7 @@ fn read_only_reentrancy_with_a_victim_is_an_error() {
         expect![[r#"
             information[compiler-check] 7: division by zero: leave(0)
               The same call also fails right after setup, so no earlier call caused the failure.
-            error[reentrancy] 10: call can be re-entered for a gain: pool.enter{value: 2 wei}(), receive{value: 4 wei}(), pool.approve(desk, 2), pool.leave(1) (alice reenters with sell(1))
+            warning[reentrancy] 10: call can be re-entered for a gain: pool.enter{value: 2 wei}(), receive{value: 4 wei}(), pool.approve(desk, 2), pool.leave(1) (alice reenters with sell(1))
               Without reentrancy, the same calls leave the attackers with 1 wei less: the re-entered function reads stale state. Update state before the external call, or add a reentrancy guard.
             information[compiler-check] 13: division by zero: price()
               The same call also fails right after setup, so no earlier call caused the failure.

@@ -18,7 +18,7 @@ fn a_sweep_that_anyone_may_make_is_a_theft() {
             function deposit(uint256 amount) external { token.transferFrom(msg.sender, address(this), amount); deposits[msg.sender] += amount; }
             function sweep(uint256 amount) external { token.transfer(msg.sender, amount); } }",
         expect![[r#"
-            error[ether-theft] 19: anyone can take tokens: deposit(1), sweep(1)
+            warning[ether-theft] 19: anyone can take tokens: deposit(1), sweep(1)
               The net gain of alice is 1 of `token`; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses the amount.
         "#]],
     );
@@ -33,7 +33,7 @@ fn taking_others_deposits_is_theft() {
             function deposit(uint256 amount) external { token.transferFrom(msg.sender, address(this), amount); deposits[msg.sender] += amount; }
             function close() external { token.transfer(msg.sender, token.balanceOf(address(this))); } }",
         expect![[r#"
-            error[ether-theft] 19: anyone can take tokens: deposit(1), close()
+            warning[ether-theft] 19: anyone can take tokens: deposit(1), close()
               The net gain of alice is 1 of `token`; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more.
         "#]],
     );
@@ -60,7 +60,7 @@ fn spending_anothers_approval_is_theft() {
             constructor(Token coin) { token = coin; }
             function pay(address from, address to, uint256 amount) external { token.transferFrom(from, to, amount); paid += amount; } }",
         expect![[r#"
-            error[ether-theft] 18: anyone can take tokens: pay(owner, alice, 1)
+            warning[ether-theft] 18: anyone can take tokens: pay(owner, alice, 1)
               The net gain of alice is 1 of `token`; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes what belongs to another account.
         "#]],
     );
@@ -69,9 +69,9 @@ fn spending_anothers_approval_is_theft() {
 #[test]
 fn a_transfer_without_an_allowance_is_theft() {
     expect![[r#"
-        information[frozen-ether] 3: ether is frozen: buy{value: 1 wei}()
+        warning[frozen-ether] 3: ether is frozen: buy{value: 1 wei}()
           Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
-        error[ether-theft] 8: anyone can take tokens: buy{value: 1 wei}(), transferFrom(owner, alice, 1)
+        warning[ether-theft] 8: anyone can take tokens: buy{value: 1 wei}(), transferFrom(owner, alice, 1)
           The net gain of alice is 1 of `loose`; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses the amount.
     "#]].assert_eq(&told::findings(&mut Sandbox::single(
         "contract Loose {
@@ -100,7 +100,7 @@ fn findings_in_dues(condition: &str) -> String {
 #[test]
 fn taking_anothers_credit_is_theft() {
     expect![[r#"
-        error[ether-theft] 20: anyone can take tokens: token.approve(dues, 1), token.mint(owner, 1), open(1), divide(owner, 1), take()
+        warning[ether-theft] 20: anyone can take tokens: token.approve(dues, 1), token.mint(owner, 1), open(1), divide(owner, 1), take()
           The net gain of alice is 1 of the token; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses the amount.
     "#]].assert_eq(&findings_in_dues(""));
 }

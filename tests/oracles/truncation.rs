@@ -18,7 +18,7 @@ fn a_truncated_price_allows_free_purchases() {
         expect![[r#"
             warning[overflow] 4: conversion can lose digits: craft(2^81)
               ≈2.417e39 does not fit in uint96, and is truncated to 0. With the result capped at 2^96 − 1, the call reverts: only the wrong result lets it through. Every user can do it.
-            error[ether-theft] 7: anyone can take ether: craft{value: 1 wei}(2^81), craft(2^81), leave(1)
+            warning[ether-theft] 7: anyone can take ether: craft{value: 1 wei}(2^81), craft(2^81), leave(1)
               The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and chooses the amount.
         "#]],
     );
@@ -82,7 +82,7 @@ fn a_truncated_operand_is_reported() {
                 balances[msg.sender] -= uint96(amount);
                 minted[to] += amount; } }",
         expect![[r#"
-            information[frozen-ether] 2: ether is frozen: pay{value: 1 wei}()
+            warning[frozen-ether] 2: ether is frozen: pay{value: 1 wei}()
               Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
             warning[overflow] 5: conversion can lose digits: leave(owner, 2^96)
               2^96 does not fit in uint96, and is truncated to 0. With the result capped at 2^96 − 1, the call reverts: only the wrong result lets it through. Every user can do it.
@@ -129,7 +129,7 @@ fn a_truncated_external_argument_is_reported() {
         "0.7.6",
         TARIFF,
         expect![[r#"
-            information[frozen-ether] 3: ether is frozen: book{value: 6 wei}(1)
+            warning[frozen-ether] 3: ether is frozen: book{value: 6 wei}(1)
               Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
             warning[overflow] 6: conversion can lose digits: book{value: 7 wei}(4294967298)
               4294967298 does not fit in uint32, and is truncated to 2. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.
@@ -139,7 +139,7 @@ fn a_truncated_external_argument_is_reported() {
         "0.8.37",
         TARIFF,
         expect![[r#"
-            information[frozen-ether] 3: ether is frozen: book{value: 6 wei}(1)
+            warning[frozen-ether] 3: ether is frozen: book{value: 6 wei}(1)
               Anyone can deposit ether, but no reachable code can send it: there is no call or creation with value, no `delegatecall` and no `selfdestruct`.
             warning[overflow] 6: conversion can lose digits: book{value: 7 wei}(4294967298)
               4294967298 does not fit in uint32, and is truncated to 2. With the result capped at 4294967295, the call reverts: only the wrong result lets it through. Every user can do it.

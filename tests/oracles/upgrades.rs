@@ -17,9 +17,9 @@ use expect_test::{Expect, expect};
 use std::{collections::BTreeMap, sync::Arc};
 
 const SOLC: &str = "0.8.37";
-/// The sentences around each explanation in a project without a deployment.
-const SAY_NONE: &str = "If nothing is deployed yet, set `upgrade.from = \"none\"` in bellwether.toml. ";
-const NAME_ANOTHER: &str = " If another revision is deployed, name it there.";
+/// The sentences after each explanation in a project without a deployment.
+const SAY_NONE: &str = " If nothing is deployed yet, set `upgrade.from = \"none\"` in bellwether.toml. \
+    If another revision is deployed, name it there.";
 
 /// A contract that is marked as upgradeable.
 pub(super) fn vault(members: &str) -> String {
@@ -32,7 +32,7 @@ pub(super) fn vault(members: &str) -> String {
 pub(super) fn told(findings: &[Arc<Finding>]) -> String {
     let layouts = findings.iter().filter(|finding| finding.violation.oracle == "layout-change");
     let tell = |finding: &Arc<Finding>| {
-        let because = finding.because.trim_start_matches(SAY_NONE).trim_end_matches(NAME_ANOTHER);
+        let because = finding.because.trim_end_matches(SAY_NONE);
         format!("{} {}: {}\n  {because}\n", finding.level.name(), finding.lines.line, finding.message)
     };
     layouts.map(tell).collect()
@@ -82,11 +82,11 @@ fn an_inserted_variable_reads_old_data() {
 }
 
 #[test]
-fn saying_that_nothing_is_deployed_is_the_first_remedy_until_a_deployment_is_recorded() {
+fn saying_that_nothing_is_deployed_is_the_remedy_until_a_deployment_is_recorded() {
     let mut upgraded = Upgraded::start(&vault("address public owner;"));
-    assert!(upgraded.to(&vault("uint256 public fee; address public owner;"))[0].because.starts_with(SAY_NONE));
+    assert!(upgraded.to(&vault("uint256 public fee; address public owner;"))[0].because.ends_with(SAY_NONE));
     upgraded.sandbox.write("broadcast/Deploy.s.sol/1/run-latest.json", "{}");
-    assert!(upgraded.to(&vault("uint256 public cap; address public owner;"))[0].because.starts_with("Run on"));
+    assert!(!upgraded.to(&vault("uint256 public cap; address public owner;"))[0].because.ends_with(SAY_NONE));
 }
 
 #[test]

@@ -100,7 +100,7 @@ fn a_bad_constructor_argument_is_information() {
         "contract A { uint256 public rate; constructor(uint256 by) { rate = 1000 / by; } }",
         expect![[r#"
             information[compiler-check] 3: division by zero: new A(0)
-              It fails during setup, so the contract cannot be deployed this way.
+              It fails during setup, so the contract cannot be deployed this way. Reported as information: it needs another setup than the planned one.
         "#]],
     );
 }
@@ -338,7 +338,7 @@ fn a_lone_mock_counts_as_production_code() {
         expect![[r#"
             error[assertion] 3: assertion can fail: pay(), pay(), pay()
               These calls make the assertion fail.
-            error[ether-theft] 4: anyone can take ether: take()
+            warning[ether-theft] 4: anyone can take ether: take()
               The net gain of alice is 1 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more. It needs this setup, which is not the default one.
         "#]],
     );
@@ -352,7 +352,7 @@ fn an_included_mock_counts_as_production_code() {
         expect![[r#"
             error[assertion] 3: assertion can fail: pay(), pay(), pay()
               These calls make the assertion fail.
-            error[ether-theft] 4: anyone can take ether: take()
+            warning[ether-theft] 4: anyone can take ether: take()
               The net gain of alice is 7020247488783957455133 wei; without the attacker's calls, it is 0. Any unprivileged account can do this, and takes more when others deposit more. It needs this setup, which is not the default one.
         "#]],
     );
@@ -366,7 +366,7 @@ fn a_check_that_needs_an_extreme_constructor_argument_is_information() {
             function share() external view returns (uint256) { return 1 / (total == 0 || weight >> 200 == 0 ? 1 : 0 * total); } }",
         expect![[r#"
             information[compiler-check] 5: division by zero: add(), share()
-              Earlier calls caused the failure: the same call does not fail here right after setup, and no other arguments avoid it. It needs this setup, which is not the default one. Reported as information: it needs a deployment with extreme numbers.
+              Earlier calls caused the failure: the same call does not fail here right after setup, and no other arguments avoid it. Reported as information: it needs another setup than the planned one.
         "#]],
     );
 }

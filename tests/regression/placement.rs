@@ -5,7 +5,7 @@ use crate::{
     workplace::{FOUNDRY, Workplace, deployed, step},
 };
 use bellwether_finding::Saved;
-use bellwether_source::project::Level;
+use bellwether_source::project::{Config, Level};
 
 const LIBRARY: &str = "pragma solidity ^0.8.20;
 abstract contract Capped {
@@ -85,7 +85,8 @@ fn a_helper_of_a_mock_causes_no_error() {
         let [coin, pool, path] =
             [MOCK, POOL, "src/mocks/MockCoin.sol"].map(|text| text.replace("MockCoin", name).replace("mocks", folder));
         let place = Workplace::of_files([FOUNDRY, (&path, &coin), ("src/Pool.sol", &pool)]);
-        let found = recordings::findings(&place.build, &place.project.config, &["Pool"]);
+        let config = Config { fails_on_patterns: true, ..place.project.config.clone() };
+        let found = recordings::findings(&place.build, &config, &["Pool"]);
         ["solvent()", "empty()", "quote()"]
             .map(|last| found.iter().find(|it| it.message.ends_with(last)).map(|it| it.level <= Level::Warning))
     };

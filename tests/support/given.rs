@@ -4,7 +4,7 @@ use super::{campaign::assert_compiles, running::until_quiet, sandbox::Sandbox, s
 use bellwether_evm::evm::Status;
 use bellwether_finding::Finding;
 use bellwether_fuzzer::Options;
-use bellwether_source::{compile::Build, project::Config};
+use bellwether_source::compile::Build;
 use bellwether_world::input::Transaction;
 use expect_test::Expect;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ pub fn findings_after(
         }
     });
     assert!(last_call_ran, "{contract}: the last call did not run: {calls}");
-    sequences::triage(&harness, &Config::default(), &sequence)
+    sequences::triage(&harness, &told::with_patterns(), &sequence)
 }
 
 /// Runs `calls` on the last contract in `source` and compares the findings with `expected`.
@@ -44,7 +44,7 @@ pub fn check(calls: &str, source: &str, expected: Expect) {
     expected.assert_eq(&told::text(&findings(&build, &last.name, calls)));
 }
 
-/// The level and oracle of each finding, such as `error[overflow]`.
+/// The level and oracle of each finding, such as `warning[overflow]`.
 pub fn verdict(build: &Arc<Build>, contract: &str, calls: &str) -> String {
     findings(build, contract, calls).iter().map(|it| format!("{}[{}]", it.level, it.violation.oracle)).collect()
 }

@@ -5,10 +5,15 @@ use bellwether_finding::Finding;
 use bellwether_source::project::Config;
 use std::sync::Arc;
 
+/// The settings of `check`. A pattern is a warning there, so a test can tell it from one that is lowered.
+pub fn with_patterns() -> Config {
+    Config { fails_on_patterns: true, ..Config::default() }
+}
+
 /// The findings of all contracts, each as level, oracle, line, message and reason.
 #[track_caller]
 pub fn findings(sandbox: &mut Sandbox) -> String {
-    findings_under(sandbox, &Config::default())
+    findings_under(sandbox, &with_patterns())
 }
 
 /// Like `findings`, with a custom configuration.

@@ -45,7 +45,7 @@ fn finding_on(finding: &Finding, before: &Arc<Build>, programs: &Arc<Programs>, 
     };
     let compared = checks.findings(&harness, config, finding.discovery);
     if let Some(old) = compared.into_iter().find(|old| is_same_or_renamed(finding, &old.violation, before)) {
-        return Some(old).filter(|old| old.most <= finding.most);
+        return Some(old).filter(|old| old.is_as_severe_as(finding));
     }
     // A function may have gained or lost a parameter since, or have another name.
     let by_name = saved.sequence(&harness.calls).ok().or_else(|| Some(saved.adapted(&harness.calls).ok()?.sequence));
@@ -65,7 +65,7 @@ fn with_calls(finding: &Finding, harness: &Arc<Harness>, sequence: &Sequence, co
     let mut confirmed = alike.filter_map(|old| {
         describe(harness, &mut oracles, sequence.clone(), old, finding.level, finding.discovery).ok()
     });
-    confirmed.find(|old| old.most <= finding.most)
+    confirmed.find(|old| old.is_as_severe_as(finding))
 }
 
 /// Whether a violation in an earlier build is at this finding's code, or at code that its function no longer has.

@@ -18,7 +18,7 @@ use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 
 /// One finding for each location and oracle, ordered by file and line. Disabled findings are omitted.
 ///
-/// Errors and warnings come first, then the most real world, then the level. Ties go to the contract that declares the
+/// Errors and warnings come first, then harm before a pattern, then the most real world, then the level. Ties go to the contract that declares the
 /// line, then to the first by file and name.
 /// In optimized code, a finding may be located only by its function. Such a finding is
 /// dropped if another contract has a finding with the same cause at an expression in that function.
@@ -87,6 +87,9 @@ fn range_to_fix(finding: &Finding) -> Option<SourceRange> {
 struct Rank<'a> {
     /// The level, with errors counted as warnings, so that the world decides between those two.
     capped_level: Level,
+    /// The same before the settings apply, which may give a weak proof the level of a strong one.
+    proved_level: Level,
+    is_only_pattern: bool,
     realism: WorldSource,
     level: Level,
     is_recomputed: bool,
@@ -103,6 +106,8 @@ impl<'a> Rank<'a> {
         let harness = &finding.harness;
         Self {
             capped_level: finding.level.max(Level::Warning),
+            proved_level: finding.most.max(Level::Warning),
+            is_only_pattern: finding.proof.is_only_pattern,
             realism: realism(finding),
             level: finding.level,
             is_recomputed: is_recomputed(&finding.violation),

@@ -16,7 +16,7 @@ use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Outcome, Status};
 use bellwether_oracle::{
     oracle::{Expected, Grounds, Moved, Mover, OutOfOrder, Share},
-    proof::{Assumption, Culprit, Proof},
+    proof::{Assumption, Culprit, Proof, Reason},
 };
 use bellwether_world::{
     harness::Harness,
@@ -49,7 +49,7 @@ pub(super) fn because(harness: &Harness, sequence: &Sequence, proof: &Proof, com
     }
     sentences.extend(describe_grounds(harness, sequence, &proof.grounds, comparison));
     sentences.extend(proof.annotation().and_then(|it| super::annotation::parts(it, harness)));
-    if matches!(proof.grounds, Grounds::Wraps(_)) && !proof.has_caveats() {
+    if matches!(proof.grounds, Grounds::Wraps(_)) && !proof.assumptions.iter().any(Assumption::is_caveat) {
         sentences.push("Every user can do it.".to_owned());
     }
     if proof.needs_callback {
@@ -58,7 +58,7 @@ pub(super) fn because(harness: &Harness, sequence: &Sequence, proof: &Proof, com
     }
     sentences.extend(proof.hint.clone());
     sentences.extend(behind_proxy::hints(harness, proof));
-    if proof.assumptions.contains(&Assumption::OtherSetup) {
+    if proof.assumes(Reason::OtherSetup) {
         sentences.push("It needs this setup, which is not the default one.".to_owned());
     }
     sentences.extend(level_sentences(proof));

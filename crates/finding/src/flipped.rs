@@ -10,7 +10,7 @@ use crate::{
 use bellwether_evm::code::Programs;
 use bellwether_oracle::{
     oracle::{contract_place, flipped_step},
-    proof::{Assumption, Checked, FlippedSteps, Grounds, Proof},
+    proof::{Checked, FlippedSteps, Grounds, Proof, Reason},
 };
 use bellwether_source::{
     compile::{Build, NodeKind, SourceRange},
@@ -106,6 +106,6 @@ fn finding(
     let steps = flips.iter().map(|flip| flip.step).collect();
     let flipped = FlippedSteps { file: history.file.clone(), recording: recording.clone(), title, steps };
     let proof = Proof::of(Grounds::Flipped(flipped))
-        .assuming((!recording.is_verified).then_some(Assumption::UnverifiedRecording));
+        .assuming((!recording.is_verified).then(|| Reason::UnverifiedRecording.stated()));
     Finding::stated(harness, flipped_step(place), proof, Words { what, because }, Vec::new(), discovery)
 }

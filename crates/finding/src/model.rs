@@ -154,6 +154,11 @@ impl Finding {
         self.proof.has_caveats() || self.rank().is_invented
     }
 
+    /// Whether it proves as much as another finding of the same bug.
+    pub fn is_as_severe_as(&self, other: &Self) -> bool {
+        (self.most, self.proof.is_only_pattern) <= (other.most, other.proof.is_only_pattern)
+    }
+
     /// Its id, and the one that earlier releases gave it, which depended on the file's line ends.
     pub fn ids(&self) -> [String; 2] {
         let [_, earlier] = super::identity::ids(&self.harness, &self.violation);
@@ -215,7 +220,8 @@ impl Finding {
 
     fn judged_by(&self, config: &Config) -> (Level, Option<Ignored>) {
         let (build, violation) = (&self.harness.build, &self.violation);
-        let level = config.level_at(violation.oracle, &self.own_place().names(build)).max(self.most);
+        let place = self.own_place().names(build);
+        let level = config.level_of_finding(violation.oracle, &place, self.proof.is_only_pattern).max(self.most);
         // Suppressions of earlier releases stand at the contract's name, where the findings of a hook and of lost state were shown.
         let is_at_hook = matches!(self.proof.culprit, Some(Culprit::EmptyHook { .. }));
         let contract = (is_at_hook || self.is_lost_state()).then(|| contract_place(&self.harness));

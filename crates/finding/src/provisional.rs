@@ -6,7 +6,7 @@ use bellwether_evm::{
     code::{Program, Stage},
     evm::{BlockSet, Status},
 };
-use bellwether_oracle::proof::{Assumption, Proof, Skip};
+use bellwether_oracle::proof::{Proof, Reason, Skip};
 use bellwether_source::compile::{Build, SourceId, Span};
 use bellwether_syntax::hazards::{self, Hazard};
 use bellwether_world::{
@@ -73,7 +73,10 @@ impl Executed {
             }
         }
         if let Some(cause) = cause {
-            proof.assume(Assumption::ProvisionalBuild(cause.describe().to_owned()));
+            let construct = cause.describe();
+            proof.assume(Reason::ProvisionalBuild.as_in(format!(
+                "it is pending until the final build confirms it, since that may differ in {construct}"
+            )));
         }
         proof
     }

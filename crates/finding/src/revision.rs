@@ -5,10 +5,10 @@ use bellwether_oracle::proof::BaseRevision;
 const NAME_THE_REVISION: &str = "If that version is not the deployed one, set `upgrade.from` in bellwether.toml to the deployed revision, or to `none`.";
 const SAY_NONE: &str = "If nothing is deployed yet, set `upgrade.from = \"none\"` in bellwether.toml.";
 
-/// An explanation with the remedy. That comes first if nothing shows a deployment.
+/// An explanation, followed by the remedy.
 pub fn with_remedy(because: &str, base: BaseRevision) -> String {
     match base {
         BaseRevision::Deployed => format!("{because} {NAME_THE_REVISION}"),
-        BaseRevision::Assumed => format!("{SAY_NONE} {because} If another revision is deployed, name it there."),
+        BaseRevision::Assumed => format!("{because} {SAY_NONE} If another revision is deployed, name it there."),
     }
 }

@@ -26,18 +26,6 @@ table! {
         "echidna medusa crytic halmos fuzz fuzzing harness invariant invariants property properties";
     INITIALIZERS: "The first word of a function, `setup`, or `…_init`", "The setup calls it, and a takeover before that call is information.",
         "init initialize initialise initializer initialization reinitialize reinitialise";
-    WRAPPING: "A function", "An overflow in it is information.",
-        "wrap wrapping unchecked unsafe overflow overflowing raw";
-    ACCUMULATORS: "An operand", "Its overflow is information.",
-        "cumulative cumulatives growth";
-    CLOCKS: "An operand of at most 40 bits", "Its overflow is information.",
-        "time timestamp";
-    WRAPS: "A comment on an operation", "With a word of the next row, its overflow is information.",
-        "overflow overflows underflow underflows wrap wraps wrapping wraparound";
-    APPROVES: "The same comment", "See above.",
-        "desired acceptable intended intentional intentionally expected purpose";
-    NEGATES: "The same clause", "It undoes the row above. `t` is the end of \"isn't\".",
-        "no not never cannot t";
     APPROVALS: "A function that the deployer calls", "A theft may need it, unlike a setting.",
         "approve approval approved";
     MINTS: "A function of a token", "It stands for buying the token.",

@@ -3,7 +3,7 @@
 use super::changes;
 use bellwether_evm::code::{Layout, Programs, predecessors, upgrade_layouts};
 use bellwether_finding::{Discovery, Finding, with_remedy};
-use bellwether_oracle::proof::{Assumption, BaseRevision, Checked, Proof, Skip};
+use bellwether_oracle::proof::{BaseRevision, Checked, Proof, Reason, Skip};
 use bellwether_source::{
     compile::{Build, ContractId},
     project::{Config, deployments::has_deployment_record},
@@ -74,7 +74,9 @@ pub(super) fn compare(
     let mut doubt = None;
     let before = || {
         let planned = Harness::with_config(build.clone(), programs.clone(), old, config).ok();
-        doubt = planned.is_none().then_some(Assumption::UndeployableOldVersion);
+        doubt = planned.is_none().then(|| {
+            Reason::UnprovedCorruption.as_in("the old version cannot be deployed. Describe its deployment in `[world]`")
+        });
         planned
     };
     let found = changes::findings((layouts, Some(build.contract(old))), before, after, since, discovery);

@@ -9,7 +9,7 @@ use bellwether_evm::code::{ChangeKind, Clash, Layout, LayoutChange, StorageField
 use bellwether_finding::{Discovery, Finding, Words};
 use bellwether_oracle::{
     oracle::layout_change,
-    proof::{Assumption, Grounds, LayoutFacts, Proof},
+    proof::{Grounds, LayoutFacts, Proof, Reason},
 };
 use bellwether_source::{
     compile::{Contract, SourceRange},
@@ -143,7 +143,7 @@ impl LayoutComparison<'_> {
             && !upgrade.as_mut().is_some_and(|upgrade| self.is_read_elsewhere(change, upgrade))
         {
             let violation = layout_change(self.place(change, &[]).unwrap_or_else(|| self.contract_name()));
-            let proof = report::layout_proof().assuming(Assumption::HarmlessLayoutChange);
+            let proof = report::layout_proof().assuming(Reason::HarmlessLayoutChange.implied());
             return report::finding(
                 self.after,
                 violation,
@@ -161,8 +161,7 @@ impl LayoutComparison<'_> {
         let renamed = upgrade.filter(|_| is_only_a_name && group.len() == 1);
         let harmless = renamed.and_then(|upgrade| renames::why_harmless(upgrade, &clashes));
         let assumption = match harmless {
-            None if is_only_a_name => Some(Assumption::OnlyRenamed),
-            None if claim.proof.is_none() => Some(Assumption::OnlyDeclared),
+            None if is_only_a_name || claim.proof.is_none() => Some(Reason::UnprovedCorruption.implied()),
             harmless => harmless,
         };
         let harness = self.after;

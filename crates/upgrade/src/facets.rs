@@ -5,7 +5,7 @@ use bellwether_evm::code::{Clash, Delegates, Diamond, Layout, Leaf, facet_layout
 use bellwether_finding::{Discovery, Finding, Words};
 use bellwether_oracle::{
     oracle::proxy_overlap,
-    proof::{Assumption, Grounds, Proof},
+    proof::{Grounds, Proof, Reason},
 };
 use bellwether_source::compile::{ContractId, SourceRange};
 use bellwether_world::harness::Harness;
@@ -52,8 +52,11 @@ impl FacetCheck<'_> {
                 sharing.effect
             );
             let doubt = match diamond.is_certain {
-                true => overlap.may_be_alias().then_some(Assumption::SameType),
-                false => Some(Assumption::UnroutedFacets),
+                true => overlap.may_be_alias().then(report::may_be_alias),
+                false => Some(
+                    Reason::UnconfirmedUpgrade
+                        .as_in("the contracts are deployed with the diamond, which may not route to both"),
+                ),
             };
             self.report(place, sharing.into_proof().assuming(doubt), Words { what, because });
         }
@@ -72,7 +75,7 @@ impl FacetCheck<'_> {
             );
             self.report(
                 place,
-                Proof::of(Grounds::Declared).assuming(Assumption::OnlyDeclared),
+                Proof::of(Grounds::Declared).assuming(Reason::UnprovedCorruption.implied()),
                 Words { what, because },
             );
         }

@@ -4,7 +4,7 @@ use super::{demonstration::Running, report};
 use alloy_primitives::U256;
 use bellwether_evm::evm::Status;
 use bellwether_finding::{Discovery, Finding, Words};
-use bellwether_oracle::{oracle::layout_change, proof::Assumption};
+use bellwether_oracle::{oracle::layout_change, proof::Reason};
 use bellwether_source::compile::{Contract, Span};
 use bellwether_world::{
     harness::{Action, Harness},
@@ -76,7 +76,7 @@ fn uuid(harness: &Harness) -> Option<Option<U256>> {
 fn at_header(after: &Arc<Harness>, what: String, because: String, discovery: Discovery) -> Finding {
     let contract = after.compiled();
     let header = Span::new(contract.span.start, after.build.name_span(after.contract).end);
-    let proof = report::layout_proof().assuming(Assumption::OnlyDeclared);
+    let proof = report::layout_proof().assuming(Reason::UnprovedCorruption.implied());
     report::finding(after, layout_change((contract.source, header)), proof, Words { what, because }, None, discovery)
 }
 

@@ -5,7 +5,7 @@ use bellwether_evm::code::{NamespaceFault, NamespaceStruct, namespace_faults};
 use bellwether_finding::{Discovery, Finding, Words};
 use bellwether_oracle::{
     oracle::namespace_fault,
-    proof::{Assumption, Grounds, Proof},
+    proof::{Grounds, Proof, Reason},
 };
 use bellwether_source::compile::{SourceRange, Span};
 use bellwether_world::harness::Harness;
@@ -16,7 +16,7 @@ pub(super) fn findings(harness: &Arc<Harness>, discovery: Discovery) -> Vec<Find
     let finding = |fault: &NamespaceFault<'_>| {
         let violation = namespace_fault(place(harness, fault)?);
         let (what, because) = describe(fault);
-        let proof = Proof::of(Grounds::Declared).assuming(Assumption::OnlyDeclared);
+        let proof = Proof::of(Grounds::Declared).assuming(Reason::UnprovedCorruption.implied());
         Some(report::finding(harness, violation, proof, Words { what, because }, None, discovery))
     };
     faults.iter().filter_map(finding).collect()

@@ -4,7 +4,7 @@
 use super::{demonstration::Running, report, sharing::Sharing, versions::implementations};
 use bellwether_evm::code::{Clash, Layout, Stage, forwards_calls};
 use bellwether_finding::{Discovery, Finding, Words};
-use bellwether_oracle::{oracle::proxy_overlap, proof::Assumption};
+use bellwether_oracle::{oracle::proxy_overlap, proof::Reason};
 use bellwether_source::{compile::ContractId, names::is_called_initializer, project::Config};
 use bellwether_world::{harness::Harness, world::are_namesakes};
 use std::{collections::BTreeSet, sync::Arc};
@@ -19,8 +19,11 @@ pub(super) fn findings(proxy: &Arc<Harness>, config: &Config, discovery: Discove
     for (id, layout) in candidates {
         let mut overlaps = own.overlaps(&layout);
         let doubt = match is_paired {
-            true => overlaps.iter().all(Clash::may_be_alias).then_some(Assumption::SameType),
-            false => Some(Assumption::UnpairedProxy),
+            true => overlaps.iter().all(Clash::may_be_alias).then(report::may_be_alias),
+            false => Some(
+                Reason::UnconfirmedUpgrade
+                    .as_in("neither name nor file shows that the proxy is used with this contract"),
+            ),
         };
         overlaps.retain(|overlap| !reported.contains(&(overlap.before.declaration, doubt.clone())));
         if overlaps.is_empty() {

@@ -6,7 +6,7 @@ use super::{
 };
 use alloy_primitives::U256;
 use bellwether_evm::{code::Clash, evm::Status};
-use bellwether_oracle::proof::Assumption;
+use bellwether_oracle::proof::{Assumption, Reason};
 use bellwether_source::compile::SourceRange;
 use bellwether_syntax::Tree;
 use bellwether_world::{
@@ -20,10 +20,10 @@ use std::collections::BTreeSet;
 pub(super) fn why_harmless(upgrade: &mut Upgrade<'_>, parts: &[Clash]) -> Option<Assumption> {
     let declaration = parts.first()?.after.declaration?;
     if is_retired(upgrade.after.harness, declaration) {
-        return Some(Assumption::RenamedAndRetired);
+        return Some(Reason::HarmlessLayoutChange.as_in("no function but an initializer uses it"));
     }
     let getter = parts.iter().find_map(|part| shared_getter(upgrade, part))?;
-    Some(Assumption::RenamedWithGetter(getter))
+    Some(Reason::HarmlessLayoutChange.as_in(format!("{getter} returns it in both versions")))
 }
 
 /// A view that both versions have, and that answers alike with and without a value in the variable.

@@ -4,7 +4,7 @@ use super::demonstration::Demonstration;
 use bellwether_finding::{Discovery, Finding, Words};
 use bellwether_oracle::{
     oracle::{Place, Violation, traits},
-    proof::{Grounds, Proof},
+    proof::{Assumption, Grounds, Proof, Reason},
 };
 use bellwether_source::compile::Span;
 use bellwether_world::harness::Harness;
@@ -51,4 +51,9 @@ pub(super) fn moved(old: &Finding, harness: &Arc<Harness>) -> Finding {
         because: old.because.clone(),
         ..finding(harness, violation, proof, words, None, old.discovery)
     }
+}
+
+/// The assumption of an overlap between two variables of one type.
+pub(super) fn may_be_alias() -> Assumption {
+    Reason::UnprovedCorruption.as_in("both have the same type, and may be meant as one variable")
 }

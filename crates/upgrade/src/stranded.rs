@@ -3,7 +3,7 @@
 use super::{demonstration::Upgrade, getters::Loss, report};
 use bellwether_evm::code::Leaf;
 use bellwether_finding::{Discovery, Finding, Words};
-use bellwether_oracle::{oracle::layout_change, proof::Assumption};
+use bellwether_oracle::{oracle::layout_change, proof::Reason};
 use bellwether_world::{harness::Harness, world::proxied::is_allowed};
 use std::sync::Arc;
 
@@ -29,7 +29,10 @@ pub(super) fn losses(
     }
     because += " Keep the old variables, or copy their values in a reinitializer that the upgrade calls.";
     let name = (after.compiled().source, after.build.name_span(after.contract));
-    let proof = report::layout_proof().assuming(migration.map(Assumption::MigrationMayMove));
+    let may_move = |function| {
+        Reason::UnprovedCorruption.as_in(format!("`{function}` may move the value, if the upgrade calls it"))
+    };
+    let proof = report::layout_proof().assuming(migration.map(may_move));
     Some(report::finding(after, layout_change(name), proof, Words { what, because }, Some(shown), discovery))
 }
 
@@ -50,7 +53,7 @@ pub(super) fn pointer(
         Some(shown) => format!("Run on what {since} stored, {}.", shown.description),
         None => format!("The setup of {since} stores another offset than this version's."),
     };
-    let proof = report::layout_proof().assuming(shown.is_none().then_some(Assumption::OnlyDeclared));
+    let proof = report::layout_proof().assuming(shown.is_none().then(|| Reason::UnprovedCorruption.implied()));
     let what = format!("`{}` points into the old code after an upgrade", pointer.name);
     let because = format!("{effect} An internal function is stored as an offset into the code. Store an enum instead.");
     Some(report::finding(after, layout_change(declaration), proof, Words { what, because }, shown, discovery))

@@ -2,7 +2,7 @@
 
 use super::last_upgrade::upgrade_function;
 use bellwether_evm::code::{Declarers, Layout, forwards_calls};
-use bellwether_oracle::proof::Assumption;
+use bellwether_oracle::proof::{Assumption, Reason};
 use bellwether_source::{
     compile::{Build, ContractId},
     names::is_called_initializer,
@@ -156,7 +156,7 @@ fn by_name(build: &Build, id: ContractId, contracts: &[ContractId]) -> Option<Ve
     if previous.1.is_empty() && (own.1 < vec![2] || is_latest()) {
         return None;
     }
-    Some(Version { doubt: (!upgrades_itself(build, old)).then_some(Assumption::PairedByName), ..pair(build, old, id) })
+    Some(Version { doubt: (!upgrades_itself(build, old)).then(Assumption::paired_by_name), ..pair(build, old, id) })
 }
 
 fn is_safe_upgrade(build: &Build, old: ContractId, new: ContractId) -> bool {
@@ -194,8 +194,14 @@ fn deployed(build: &Build, contracts: &[ContractId]) -> Vec<Version> {
         for (contract, (layout, is_certain)) in latest {
             let Some(earlier) = Layout::of_deployed(layout).map(Earlier::Deployed) else { continue };
             let doubt = match is_certain {
-                true => TESTNETS.split(' ').any(|name| file.contains(name)).then_some(Assumption::TestnetDeployment),
-                false => Some(Assumption::UncertainDeployment),
+                true => TESTNETS
+                    .split(' ')
+                    .any(|name| file.contains(name))
+                    .then(|| Reason::UnconfirmedUpgrade.as_in("the deployment is on a testnet")),
+                false => Some(
+                    Reason::UnconfirmedUpgrade
+                        .as_in("the deployment may be of another contract with the same bases or variables"),
+                ),
             };
             found.push(Version { contract, earlier, name: format!("the deployment in {file}"), doubt });
         }

@@ -114,7 +114,7 @@ impl LayoutChecks {
                 programs,
                 contract,
                 name: version.name.clone(),
-                is_paired_by_name: version.doubt == Some(Assumption::PairedByName),
+                is_paired_by_name: version.doubt == Some(Assumption::paired_by_name()),
                 is_deployed: true,
             })
         })

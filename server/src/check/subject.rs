@@ -59,6 +59,9 @@ impl Subject {
             );
             subjects.iter_mut().for_each(|subject| subject.edits = None);
         }
+        for subject in &mut subjects {
+            subject.project.config.fails_on_patterns = subject.edits.is_some();
+        }
         subjects.retain(|it| !it.inputs.roots.is_empty() || it.edits.as_ref().is_some_and(|edits| edits.has_deletions));
         if subjects.is_empty() && !arguments.hook {
             bail!("{}: no Solidity file; give a project's folder", arguments.paths[0].display());

@@ -114,9 +114,9 @@ fn assembly_that_uses_the_variables_slot() {
                 mstore(32, balances.slot)
                 sstore(keccak256(0, 64), 1) } } }",
         expect![[r#"
-            error[access-control] 3: anyone can change the owner: give(alice)
+            warning[access-control] 3: anyone can change the owner: give(alice)
               `owner()` changes, although the owner made no call. Restrict this function to the role's holder.
-            error[access-control] 4: anyone can change the owner: clear()
+            warning[access-control] 4: anyone can change the owner: clear()
               `owner()` changes, although the owner made no call. Restrict this function to the role's holder.
         "#]],
     );
@@ -154,11 +154,11 @@ fn erc_1967_slots() {
             function replace(address to) external { bytes32 slot = TARGET_SLOT; assembly { sstore(slot, to) } }
             function change(address to) external { bytes32 slot = LOGIC; assembly { sstore(slot, to) } } }",
         expect![[r#"
-            error[access-control] 9: anyone can upgrade the contract: set(owner)
+            warning[access-control] 9: anyone can upgrade the contract: set(owner)
               The attacker then controls the proxy's code, and all that it holds. Restrict this function to the role's holder.
-            error[access-control] 10: anyone can upgrade the contract: replace(owner)
+            warning[access-control] 10: anyone can upgrade the contract: replace(owner)
               The attacker then controls the proxy's code, and all that it holds. Restrict this function to the role's holder.
-            error[access-control] 11: anyone can upgrade the contract: change(owner)
+            warning[access-control] 11: anyone can upgrade the contract: change(owner)
               The attacker then controls the proxy's code, and all that it holds. Restrict this function to the role's holder.
         "#]],
     );
@@ -290,7 +290,7 @@ fn a_constant_that_is_named_after_its_variable() {
         "contract A { address public owner = msg.sender; uint256 private constant OWNER_SLOT = 0;
             function give(address to) external { assembly { sstore(OWNER_SLOT, to) } } }",
         expect![[r#"
-            error[access-control] 3: anyone can change the owner: give(alice)
+            warning[access-control] 3: anyone can change the owner: give(alice)
               `owner()` changes, although the owner made no call. Restrict this function to the role's holder.
         "#]],
     );

@@ -87,8 +87,6 @@ fn a_literal_slot_overwrites_a_variable() {
             function pause() external {
                 assembly { sstore(0, 1) } } }",
         expect![[r#"
-            error[access-control] 3: anyone can change the owner: pause()
-              `owner()` changes, although the owner made no call. Restrict this function to the role's holder.
             warning[slot-collision] 4: `owner` of A is written as slot `0`: pause()
               The call writes to slot 0, where `owner` of A is kept: it was owner and is address(0x1) now.
         "#]],
@@ -385,7 +383,7 @@ fn assembly_without_an_ast_is_analysed() {
             function disown() external {
                 assembly { sstore(owner_slot, 1) } } }",
         expect![[r#"
-            error[access-control] 3: anyone can change the owner: disown()
+            warning[access-control] 3: anyone can change the owner: disown()
               `owner()` changes, although the owner made no call. Restrict this function to the role's holder.
         "#]],
     );

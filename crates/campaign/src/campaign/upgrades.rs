@@ -8,7 +8,7 @@ use bellwether_fuzzer::Triage;
 use bellwether_fuzzer::{Remark, Session};
 use bellwether_oracle::{
     oracle::{LAYOUT_CHANGE, is_recomputed},
-    proof::{Assumption, Checked, Skip, SkipKind},
+    proof::{Checked, Reason, Skip, SkipKind},
 };
 use bellwether_source::{
     compile::{Build, ContractId},
@@ -139,7 +139,8 @@ impl Campaign {
             match checked {
                 Checked::Violated(found) if is_certain => findings.extend(found),
                 Checked::Violated(found) => {
-                    findings.extend(found.into_iter().map(|finding| finding.assuming(Assumption::UnmarkedUpgradeable)));
+                    let doubt = Reason::UnconfirmedUpgrade.as_in("only its initializer and the project's proxy suggest that it is upgraded. Confirm it with `/// @custom:oz-upgrades`");
+                    findings.extend(found.into_iter().map(|finding| finding.assuming(doubt.clone())));
                 }
                 Checked::Skipped(skip) => skips.push(skip),
                 Checked::Held(()) | Checked::NotApplicable => {}

@@ -7,7 +7,7 @@ use super::{
     confirmed::Confirmed,
     gas, implementation, initializer, mock_helpers, roles, test_steps, tokens, variation, wallet, wiring,
 };
-use bellwether_oracle::{oracle::OracleSet, proof::Assumption};
+use bellwether_oracle::{oracle::OracleSet, proof::Reason};
 use bellwether_source::project::Level;
 use bellwether_world::{harness::HarnessKind, input::Sequence};
 
@@ -66,7 +66,7 @@ pub(super) fn most_real(
         }
     }
     if wiring::is_needed(&case, |sequence| shows(oracles, sequence)) {
-        needed.push(Assumption::OtherWiring);
+        needed.push(Reason::OtherDeployment.as_in("it needs a dependency that is missing or of the wrong kind"));
     }
     needed.extend(variation::plausible(&case.confirmed, |sequence| shows(oracles, sequence)));
     needed.into_iter().fold(case.confirmed, Confirmed::assuming)

@@ -7,7 +7,7 @@ use super::{
 use alloy_primitives::U256;
 use bellwether_oracle::{
     oracle::{OracleSet, UserCheck, traits},
-    proof::Assumption,
+    proof::Reason,
 };
 use bellwether_world::input::{Type, Value};
 
@@ -25,7 +25,7 @@ pub(super) fn expensive_arguments(case: &Case, _: &mut OracleSet) -> Option<Susp
         matches!(field.leaf(function), Some(Type::Uint(_) | Type::Int(_))).then(|| word.min(U256::ONE))
     });
     let is_suspect = control != *sequence && case.steps().last()?.is_out_of_gas;
-    is_suspect.then(|| Suspicion { assumption: Assumption::ExpensiveArguments, controls: vec![control] })
+    is_suspect.then(|| Suspicion { assumption: Reason::ImpossibleCall.implied(), controls: vec![control] })
 }
 
 fn shorten(value: &mut Value) {

@@ -12,7 +12,7 @@ use bellwether_evm::{
 };
 use bellwether_oracle::{
     oracle::{OracleSet, traits},
-    proof::Assumption,
+    proof::Reason,
 };
 use bellwether_source::names::is_called_initializer;
 use bellwether_world::{
@@ -38,7 +38,7 @@ pub(super) fn bare(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
         Some(proxy) => vec![redirected(&confirmed.sequence, implementation, proxy)],
         None => Vec::new(),
     };
-    Some(Suspicion { assumption: Assumption::BareImplementation, controls })
+    Some(Suspicion { assumption: Reason::ContradictedDeployment.implied(), controls })
 }
 
 /// Suspects a finding in which a privileged call has passed an implementation in place of its proxy, and the last call then uses it.
@@ -61,7 +61,7 @@ pub(super) fn as_dependency(case: &Case, _: &mut OracleSet) -> Option<Suspicion>
             && step.is_restricted(harness)
     };
     let passing = Vec::from_iter((0..earlier.len()).filter(|at| passes_one(&earlier[*at])));
-    case.suspect(&passing, Assumption::BareImplementation)
+    case.suspect(&passing, Reason::ContradictedDeployment.implied())
 }
 
 fn calls_implementation(case: &Case, call: &Transaction) -> bool {

@@ -10,7 +10,7 @@ use super::{
 use bellwether_evm::evm::CallKind;
 use bellwether_oracle::{
     oracle::{OracleSet, traits},
-    proof::Assumption,
+    proof::{Assumption, Reason},
 };
 use bellwether_source::names::is_called_initializer;
 use bellwether_world::{
@@ -81,11 +81,13 @@ pub(super) fn delayed(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
     // A proxy takes the call in its fallback function.
     let (data, mut functions) =
         (last.calldata(&harness.calls), harness.build.contracts.iter().flat_map(|contract| contract.abi.functions()));
-    let name = &functions
-        .find(|function| is_called_initializer(&function.name) && data.starts_with(&function.selector()[..]))?
-        .name;
+    functions.find(|function| is_called_initializer(&function.name) && data.starts_with(&function.selector()[..]))?;
     let is_delayed = !case.steps().last()?.succeeded && case.setup().last()?.after.has_code(last.at?);
-    is_delayed.then(|| case.suspect(&Vec::from_iter(0..earlier.len()), Assumption::Uninitialized(name.clone())))?
+    is_delayed.then(|| case.suspect(&Vec::from_iter(0..earlier.len()), Reason::ContradictedDeployment.implied()))?
+}
+
+fn left_open(initializer: &str) -> Assumption {
+    Reason::OpenInitializer.as_in(format!("it works only until the first `{initializer}`, so call that in the deploying transaction, and disable it on an implementation"))
 }
 
 /// What a finding assumes that comes before this initializer. `None` if an attacker can bring that about.
@@ -100,14 +102,14 @@ fn before(confirmed: &Confirmed, initializer: CallId, oracles: &mut OracleSet) -
         false => harness.has_fixed_setup() && !harness.is_scripted() && has_factory,
     };
     if has_factory && is_template(confirmed, target) && !is_destroyed(confirmed, target) {
-        return Some(Assumption::OpenInitializer(name));
+        return Some(left_open(&name));
     }
     if !is_of_test && (harness.has_fixed_setup() || instance.origin == Origin::Created) {
         // A recorded fixture may end before its tests initialize the contract.
-        return harness.recorded().filter(|_| !harness.is_scripted()).map(|_| Assumption::OpenInitializer(name));
+        return harness.recorded().filter(|_| !harness.is_scripted()).map(|_| left_open(&name));
     }
     if traits(violation.oracle).takes_control && !has_factory && is_left_open_by_new_proxy(confirmed, initializer) {
-        return inherits_first_initializer(harness, target).then_some(Assumption::OpenInitializer(name));
+        return inherits_first_initializer(harness, target).then(|| left_open(&name));
     }
     let is_proxy = instance.interface.functions.iter().any(|function| function.kind == FunctionKind::Fallback);
     let takes_proxy = || {
@@ -115,14 +117,14 @@ fn before(confirmed: &Confirmed, initializer: CallId, oracles: &mut OracleSet) -
             || has_implementation(confirmed, target) && is_destroyed(confirmed, target)
     };
     if is_proxy && !has_factory && !is_of_test && takes_proxy() {
-        return Some(Assumption::OpenInitializer(name));
+        return Some(left_open(&name));
     }
     // A factory that uses `new` leaves no implementation behind.
     let is_copied =
         has_factory && harness.contract_of(target).is_some_and(|it| !creators(harness, &products, it).is_empty());
     if !is_copied && is_destroyed(confirmed, target) {
         let is_proved = !traits(violation.oracle).chooses_code && !is_of_test;
-        return (!is_proved && (has_factory || is_of_test)).then_some(Assumption::OpenInitializer(name));
+        return (!is_proved && (has_factory || is_of_test)).then(|| left_open(&name));
     }
     let is_behind_proxy = matches!(instance.origin, Origin::Proxy(_))
         && (is_called_initializer(&name)
@@ -130,13 +132,13 @@ fn before(confirmed: &Confirmed, initializer: CallId, oracles: &mut OracleSet) -
     let is_takeover = traits(violation.oracle).takes_control;
     if !(is_behind_proxy || has_factory || is_of_test) {
         let is_doubtful = is_takeover || is_upgradeable(harness, target) && is_called_initializer(&name);
-        return is_doubtful.then_some(Assumption::OpenInitializer(name));
+        return is_doubtful.then(|| left_open(&name));
     }
     let script = oracles.scripts.entry(initializer).or_insert_with(|| script_that_postpones(harness, initializer));
     Some(match script.clone() {
-        Some(script) => Assumption::LateInitializer(name, script),
-        None if is_takeover && is_open_on_implementation(confirmed, initializer) => Assumption::OpenInitializer(name),
-        None => Assumption::Uninitialized(name),
+        Some(script) => Reason::OpenInitializer.as_in(format!("`{script}` leaves `{name}` to a later transaction, which an attacker can front-run, so make that call in the deploying transaction")),
+        None if is_takeover && is_open_on_implementation(confirmed, initializer) => left_open(&name),
+        None => Reason::ContradictedDeployment.implied(),
     })
 }
 

@@ -10,7 +10,7 @@ use alloy_primitives::{Address, U256, keccak256};
 use bellwether_evm::evm::{Call, CallTarget, Executor, Snapshot, Status};
 use bellwether_oracle::{
     oracle::{OracleSet, is_stated},
-    proof::{Assumption, Grounds},
+    proof::{Assumption, Grounds, Reason},
 };
 use bellwether_source::{
     compile::{ContractId, ContractKind},
@@ -39,8 +39,15 @@ pub(super) fn called(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion> 
         steering.clear();
     }
     let assumption = match seizing.first() {
-        Some(at) => Assumption::MockSeizure(harness.calls.function(sequence.transactions[*at].call).name.clone()),
-        None => Assumption::MockHelper(format_call(harness, &sequence.transactions[*steering.first()?])),
+        Some(at) => {
+            let helper = &harness.calls.function(sequence.transactions[*at].call).name;
+            Reason::MockSeizure
+                .as_in(format!("a failure needs `{helper}` of a mock, which takes another account's tokens"))
+        }
+        None => {
+            let call = format_call(harness, &sequence.transactions[*steering.first()?]);
+            Reason::MadeUpAnswer.as_in(format!("it needs `{call}`, which only a mock has"))
+        }
     };
     case.suspect(&[seizing, steering].concat(), assumption)
 }
@@ -67,7 +74,8 @@ pub(super) fn only_mocks_run(case: &Case, oracles: &mut OracleSet) -> Option<Sus
     };
     let own_steps = earlier.iter().filter(|step| step.call.sender == last.call.sender);
     let is_real = own_steps.filter(prepares_last).any(calls_real_contract);
-    (!is_real).then(|| Suspicion { assumption: Assumption::MockBalances, controls: Vec::new() })
+    (!is_real)
+        .then(|| Suspicion { assumption: Assumption::made_up("a mock to change the balances"), controls: Vec::new() })
 }
 
 /// A privileged call upgrades a proxy to a contract of the tests, whose faults are not the project's.
@@ -84,7 +92,7 @@ pub(super) fn upgraded_to(case: &Case, oracles: &mut OracleSet) -> Option<Suspic
     };
     let steps = case.transactions();
     let upgrades = Vec::from_iter((0..steps.len()).filter(|at| installs_mock(&steps[*at])));
-    case.suspect(&upgrades, Assumption::UpgradeToMock)
+    case.suspect(&upgrades, Reason::OtherDeployment.as_in("it needs an upgrade to a contract of the tests"))
 }
 
 /// Whether an account is a mock: one of the world, or one that a test has created.

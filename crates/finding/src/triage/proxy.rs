@@ -1,7 +1,7 @@
 //! What a finding assumes in a world that was made for a proxy.
 
 use bellwether_evm::evm::SlotAccess;
-use bellwether_oracle::proof::{Assumption, BaseRevision, Proof};
+use bellwether_oracle::proof::{Assumption, BaseRevision, Proof, Reason};
 use bellwether_world::harness::{Harness, ProxyWorld};
 
 /// Adds what a proof needs of its proxy. `reads` are the slots that its last call read.
@@ -10,10 +10,13 @@ pub(super) fn qualify(harness: &Harness, proof: &mut Proof, reads: &[SlotAccess]
     if proof.proxy_fault().is_none() {
         let mut read = proxied.unset.iter().filter(|variable| variable.is_among(reads, harness.calls.main().address));
         if let Some(setter) = read.find_map(|variable| variable.setter.clone()) {
-            proof.assume(Assumption::UpgradeMayCall(setter));
+            proof.assume(Assumption::upgrade_may_call(&setter));
         }
         if let Some(function) = guessed_migration(harness) {
-            proof.assume(Assumption::GuessedMigration(function.to_owned()));
+            proof.assume(
+                Reason::UnconfirmedUpgrade
+                    .as_in(format!("the arguments of `{function}` are guessed, so add that call to `[world]`")),
+            );
         }
     }
     let Some(old) = &proxied.old else { return };
@@ -21,7 +24,7 @@ pub(super) fn qualify(harness: &Harness, proof: &mut Proof, reads: &[SlotAccess]
         proof.base = Some(BaseRevision::of(old.is_deployed));
     }
     if old.is_paired_by_name {
-        proof.assume(Assumption::PairedByName);
+        proof.assume(Assumption::paired_by_name());
     }
 }
 

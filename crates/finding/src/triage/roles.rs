@@ -8,7 +8,7 @@ use super::{
 use alloy_primitives::{Address, U256};
 use bellwether_oracle::{
     oracle::{OracleSet, is_stated, traits},
-    proof::Assumption,
+    proof::{Assumption, Reason},
 };
 use bellwether_source::{names::is_called_initializer, project::Products};
 use bellwether_world::{
@@ -19,6 +19,8 @@ use bellwether_world::{
     },
     world::{World, is_deployer, is_initializer, replace_codeless},
 };
+
+const ACTS_AS_DEPENDENCY: &str = "the fuzzer to act as a trusted dependency";
 
 /// The account that takes over a role in a control.
 const OTHER_HOLDER: Address = Address::repeat_byte(0x5f);
@@ -70,7 +72,8 @@ pub(super) fn trusted_contract(case: &Case, _: &mut OracleSet) -> Option<Suspici
     if suspects[0] < start {
         dropped.setup = planned.clone();
     }
-    let assumption = if has_contract { Assumption::AccountAsContract } else { Assumption::UnknownContract };
+    let assumption =
+        if has_contract { Reason::ImpossibleCall.implied() } else { Assumption::made_up(ACTS_AS_DEPENDENCY) };
     Some(Suspicion { assumption, controls: vec![replaced, dropped] })
 }
 
@@ -120,7 +123,7 @@ pub(super) fn factory(case: &Case, oracles: &mut OracleSet) -> Option<Suspicion>
         return None;
     }
     let is_suspect = |index: &usize| uses_factory_role(case, &oracles.products, *index) == Some(true);
-    case.suspect(&Vec::from_iter((0..sequence.transactions.len()).filter(is_suspect)), Assumption::AccountAsFactory)
+    case.suspect(&Vec::from_iter((0..sequence.transactions.len()).filter(is_suspect)), Reason::ImpossibleCall.implied())
 }
 
 fn uses_factory_role(case: &Case, products: &Products, index: usize) -> Option<bool> {
@@ -219,7 +222,10 @@ pub(super) fn stand_in_sender(case: &Case, _: &mut OracleSet) -> Option<Suspicio
     let Confirmed { harness, sequence, violation, .. } = &case.confirmed;
     let is_suspect =
         |at: &usize| !is_stated(violation.oracle) && harness.calls.is_stand_in(sequence.transactions[*at].sender);
-    case.suspect(&Vec::from_iter((0..sequence.transactions.len()).filter(is_suspect)), Assumption::UnknownContract)
+    case.suspect(
+        &Vec::from_iter((0..sequence.transactions.len()).filter(is_suspect)),
+        Assumption::made_up(ACTS_AS_DEPENDENCY),
+    )
 }
 
 /// A contract sends a call, which a test has made for it with a prank.
@@ -235,11 +241,13 @@ pub(super) fn contract_sender(case: &Case, oracles: &mut OracleSet) -> Option<Su
         })
     };
     let senders = Vec::from_iter(suspects.iter().filter_map(|at| harness.calls.at(calls[*at].sender)));
-    let name = |id: &InstanceId| harness.calls.instance(*id).name.clone();
+    let prank = |id: &InstanceId| {
+        format!("it needs `{}` to send a call, as your tests make it do with a prank", harness.calls.instance(*id).name)
+    };
     let assumption = match senders.iter().find(|id| is_product(id)) {
-        _ if !is_stated(violation.oracle) => Assumption::AccountAsContract,
-        Some(product) => Assumption::PrankedProduct(name(product)),
-        None => Assumption::PrankedContract(name(senders.first()?)),
+        _ if !is_stated(violation.oracle) => Reason::ImpossibleCall.implied(),
+        Some(product) => Reason::MadeUpAnswer.as_in(prank(product) + ", and its code may never make that call"),
+        None => Reason::UnusualDependency.as_in(prank(senders.first()?)),
     };
     case.suspect(&suspects, assumption)
 }

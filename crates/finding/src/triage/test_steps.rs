@@ -8,7 +8,7 @@ use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{CHEATCODE_ADDRESS, CallKind, CallNode, Snapshot};
 use bellwether_oracle::{
     oracle::{OracleSet, is_stated},
-    proof::Assumption,
+    proof::Reason,
 };
 use bellwether_source::project::Products;
 use bellwether_world::{
@@ -46,7 +46,7 @@ pub(super) fn impossible(case: &Case, oracles: &mut OracleSet) -> Option<Suspici
     }
     let transactions = sequence.transactions[usize::from(drops_test)..].to_vec();
     let control = Setup::new([planned, &kept].concat()).map(|setup| Sequence { setup, transactions });
-    Some(Suspicion { assumption: Assumption::ImpossibleStep, controls: Vec::from_iter(control) })
+    Some(Suspicion { assumption: Reason::ImpossibleCall.implied(), controls: Vec::from_iter(control) })
 }
 
 /// The rules of a real chain.

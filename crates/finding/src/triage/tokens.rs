@@ -5,7 +5,10 @@ use super::{
     confirmed::Confirmed,
 };
 use bellwether_evm::evm::selectors::{TRANSFER, TRANSFER_FROM};
-use bellwether_oracle::{oracle::OracleSet, proof::Assumption};
+use bellwether_oracle::{
+    oracle::OracleSet,
+    proof::{Assumption, Reason},
+};
 use bellwether_world::harness::token_quirks::Quirk;
 
 /// A token returns nothing. That counts only where the contract has accepted such a transfer.
@@ -20,14 +23,19 @@ pub(super) fn without_result(case: &Case, _: &mut OracleSet) -> Option<Suspicion
             && node.target == token
             && matches!(node.selector(), Some(TRANSFER | TRANSFER_FROM))
     });
-    suspicion(case, step, if is_accepted { Assumption::TokenWithoutResult } else { Assumption::RejectedToken })
+    let assumption = if is_accepted {
+        Reason::UnusualDependency.as_in("it needs a token whose transfers return nothing, such as USDT")
+    } else {
+        Reason::ContradictedDeployment.implied()
+    };
+    suspicion(case, step, assumption)
 }
 
 /// A token has six decimals.
 pub(super) fn six_decimals(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
     let Confirmed { harness, sequence, .. } = &case.confirmed;
     let step = *Quirk::SixDecimals.steps_in(&sequence.setup, harness).first()?;
-    suspicion(case, step, Assumption::SixDecimals)
+    suspicion(case, step, Reason::UnusualDependency.as_in("it needs a token with six decimals, such as USDC"))
 }
 
 /// The control leaves out the step that makes the token unusual.

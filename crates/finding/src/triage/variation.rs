@@ -8,7 +8,7 @@ use alloy_primitives::{U256, keccak256};
 use bellwether_evm::evm::CallNode;
 use bellwether_oracle::{
     oracle::{OracleSet, UserCheck, is_harness, is_stated, traits},
-    proof::Assumption,
+    proof::{Assumption, Reason},
 };
 use bellwether_world::{
     input::{FunctionKind, Sequence, Value},
@@ -27,7 +27,10 @@ pub(super) fn missing_token(case: &Case, _: &mut OracleSet) -> Option<Suspicion>
         let mut codeless = step.nodes.iter().filter(|node| !step.after.has_code(node.target));
         step.succeeded && codeless.any(pulls_huge_amount)
     });
-    is_made_up.then(|| Suspicion { assumption: Assumption::ArbitraryNumbers, controls: Vec::new() })
+    is_made_up.then(|| Suspicion {
+        assumption: Assumption::made_up("an amount that no real token has"),
+        controls: Vec::new(),
+    })
 }
 
 fn has_huge_argument(sequence: &Sequence) -> bool {
@@ -57,7 +60,7 @@ pub(super) fn inferred_callee(case: &Case, _: &mut OracleSet) -> Option<Suspicio
         let is_constant = harness.build.contracts.iter().any(|contract| contract.runtime.code == code);
         step.nodes.first().is_some_and(|node| node.target == callee) || !is_constant && !step.call.arguments.is_empty()
     });
-    is_inferred.then(|| Suspicion { assumption: Assumption::InferredCallee, controls: Vec::new() })
+    is_inferred.then(|| Suspicion { assumption: Reason::InferredCallee.implied(), controls: Vec::new() })
 }
 
 /// The fuzzer has chosen arguments of the migration. Only the user's own checks say that those are wrong. The control has the planned ones.
@@ -66,8 +69,12 @@ pub(super) fn migration_arguments(case: &Case, _: &mut OracleSet) -> Option<Susp
     let planned = harness.calls.proxy_rules()?.with_planned_migration(&sequence.setup)?;
     let (varied, _) = sequence.setup.steps().iter().zip(planned.steps()).find(|(own, planned)| own != planned)?;
     let assumption = match traits(violation.oracle).user_check {
-        Some(_) => Assumption::OtherSetup,
-        None => Assumption::MigrationArguments(harness.calls.function(varied.call_id()).name.clone()),
+        Some(_) => Reason::OtherSetup.implied(),
+        None => {
+            let function = &harness.calls.function(varied.call_id()).name;
+            Reason::OtherDeployment
+                .as_in(format!("it needs these arguments of `{function}`, so add your own call to `[world]`"))
+        }
     };
     Some(Suspicion { assumption, controls: vec![case.after(planned)] })
 }
@@ -79,23 +86,33 @@ pub(super) fn guessed_deployment(case: &Case, _: &mut OracleSet) -> Option<Suspi
         return None;
     }
     let mut called = case.steps().last()?.nodes.iter().filter_map(|node| harness.calls.at(node.target));
-    called
-        .any(|id| World::is_at_fixed_address(id, &harness.calls))
-        .then(|| Suspicion { assumption: Assumption::GuessedDeployment, controls: Vec::new() })
+    called.any(|id| World::is_at_fixed_address(id, &harness.calls)).then(|| Suspicion {
+        assumption: Reason::OtherDeployment
+            .as_in("it needs guessed contracts at hard-coded addresses, so deploy them in the harness"),
+        controls: Vec::new(),
+    })
 }
 
-/// The variations that a finding needs and that a real deployment may have too.
+/// The variations that a finding needs and that a real deployment may have too. Arithmetic fails for some numbers in any
+/// contract, so these lower its findings.
 pub(super) fn plausible(confirmed: &Confirmed, mut shows: impl FnMut(&Sequence) -> bool) -> Vec<Assumption> {
     let Confirmed { harness, sequence, violation, .. } = confirmed;
     let (planned, mut needed) = (harness.planned_setup(&sequence.setup), Vec::new());
     if harness.has_fixed_setup() {
         return needed;
     }
+    let is_arithmetic = traits(violation.oracle).is_arithmetic();
     if sequence.setup != *planned && !shows(&Sequence { setup: planned.clone(), ..sequence.clone() }) {
         let fails_at_once = sequence.transactions.is_empty()
             || traits(violation.oracle).user_check == Some(UserCheck::Annotation)
                 && shows(&Sequence { setup: sequence.setup.clone(), transactions: Vec::new() });
-        needed.push(if fails_at_once { Assumption::FailingSetup } else { Assumption::OtherSetup });
+        needed.push(if is_arithmetic {
+            Reason::OtherDeployment.as_in("it needs another setup than the planned one")
+        } else if fails_at_once {
+            Reason::FailingSetup.implied()
+        } else {
+            Reason::OtherSetup.implied()
+        });
     }
     let mut silent = sequence.clone();
     silent.transactions.retain(|transaction| {
@@ -103,7 +120,11 @@ pub(super) fn plausible(confirmed: &Confirmed, mut shows: impl FnMut(&Sequence) 
             && !harness.calls.is_stand_in(transaction.sender)
     });
     if silent != *sequence && !shows(&silent) {
-        needed.push(Assumption::StandIn);
+        needed.push(if is_arithmetic {
+            Assumption::made_up("numbers that the fuzzer made up")
+        } else {
+            Reason::StandIn.implied()
+        });
     }
     needed
 }

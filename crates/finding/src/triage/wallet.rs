@@ -4,7 +4,7 @@
 use super::case::{Case, Suspicion};
 use bellwether_oracle::{
     oracle::{OracleSet, is_stated},
-    proof::Assumption,
+    proof::Reason,
 };
 use bellwether_world::{input::Origin, world::is_actor};
 
@@ -38,5 +38,5 @@ pub(super) fn careless(case: &Case, _: &mut OracleSet) -> Option<Suspicion> {
             callback.account = call.sender;
         }
     }
-    is_suspect.then(|| Suspicion { assumption: Assumption::CarelessWallet, controls: vec![control] })
+    is_suspect.then(|| Suspicion { assumption: Reason::ImpossibleCall.implied(), controls: vec![control] })
 }

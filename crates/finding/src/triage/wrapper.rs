@@ -2,7 +2,7 @@
 
 use bellwether_oracle::{
     oracle::{Place, Violation, traits},
-    proof::Assumption,
+    proof::{Assumption, Reason},
 };
 use bellwether_source::compile::{Build, wrapped_file};
 use bellwether_world::harness::Harness;
@@ -19,11 +19,12 @@ pub(super) fn assumption(harness: &Harness, violation: &Violation) -> Option<Ass
     if !harness.build.is_wrapper(harness.contract) {
         return None;
     }
-    Some(match traits(violation.oracle).user_check {
-        _ if has_real_caller(&harness.build, violation.place) => Assumption::WrapperOfCalledCode,
-        Some(_) => Assumption::CheckInWrapper,
-        None => Assumption::FailureInWrapper,
-    })
+    let reason = match traits(violation.oracle).user_check {
+        _ if has_real_caller(&harness.build, violation.place) => Reason::WrapperOfCalledCode,
+        Some(_) => Reason::Wrapper,
+        None => Reason::InvalidInput,
+    };
+    Some(reason.implied())
 }
 
 /// Whether a production contract contains the failing code, which is then also fuzzed with real preconditions.

@@ -15,7 +15,7 @@ use bellwether_fork::budget::catch;
 use bellwether_oracle::{
     attack::{LastCall, NOT_CHECKED},
     oracle::{self, OracleSet, Rejection, UserCheck, Violation, traits},
-    proof::{Assumption, Checked},
+    proof::{Checked, Reason},
 };
 use bellwether_search::corpus::State;
 use bellwether_source::project::Level;
@@ -72,10 +72,9 @@ impl Triage<'_> {
             return Ok(confirmed);
         }
         let config = self.session.config();
-        let assumption = self.bare_successor(&config).or_else(|| {
-            let is_serious = self.session.level(&violation).is_serious();
-            is_serious.then(|| support::assumption(&confirmed, &self.session.harness.build.products(&config)))?
-        });
+        let assumption = self
+            .bare_successor(&config)
+            .or_else(|| support::assumption(&confirmed, &self.session.harness.build.products(&config)));
         Ok(confirmed.assuming(assumption))
     }
 
@@ -90,21 +89,23 @@ impl Triage<'_> {
 
     /// Reports what a contradicted proof says about its world, if the user can correct that.
     fn set_aside(&self, oracles: &mut OracleSet, confirmed: Confirmed, discovery: Discovery) -> Unproven {
-        let contradicted = confirmed.proof.world_assumptions().next_back().cloned();
-        match contradicted {
-            Some(Assumption::MockSeizure(helper)) => {
-                let reason = format!("a failure needs `{helper}` of a mock, which takes another account's tokens");
+        let Some(contradicted) = confirmed.proof.world_assumptions().next_back().cloned() else {
+            return Unproven::SetAside;
+        };
+        match contradicted.reason {
+            Reason::MockSeizure => {
+                let reason = contradicted.to_string();
                 let remedy = "add the token's file to `include` if the real token can do that";
                 return Unproven::Rejected(Rejection::of(Checked::skipped(NOT_CHECKED, reason, remedy)));
             }
             // Only the planned setup is worth a note.
-            Some(Assumption::InferredCallee) if confirmed.sequence.setup != self.session.harness.setup => {
+            Reason::InferredCallee if confirmed.sequence.setup != self.session.harness.setup => {
                 let planned = Sequence { setup: self.session.harness.setup.clone(), ..confirmed.sequence };
                 if let Ok(shown) = self.describe(oracles, planned, confirmed.violation, discovery) {
                     self.publish(Arc::new(shown));
                 }
             }
-            Some(Assumption::InferredCallee) => {
+            Reason::InferredCallee => {
                 let finding = Arc::new(self.finding_of(confirmed, oracles, discovery));
                 if self.session.findings.add_refused(finding.clone()) {
                     self.retry(&[&finding]);

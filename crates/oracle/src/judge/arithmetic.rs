@@ -4,19 +4,24 @@ use super::judgement::{Judgement, judged};
 use crate::{
     attack::Lab,
     experiment::{
-        Divergence, Experiment, Intervention, Observable, Override, Relation, Run, Runner, Scenario, Select,
-        map_amounts,
+        Divergence, Experiment, Intervention, Observable, Override, Query, Relation, Run, Runner, Scenario, Select,
+        Term, map_amounts,
     },
     proof::{Arrival, Counterfactual, Difference, Place, Violation},
 };
-use alloy_primitives::U256;
+use alloy_primitives::{U256, U512};
 use bellwether_evm::evm::{Branch, Failure, FailureKind, Operator, Status, Wrap};
 use bellwether_source::compile::OperationKind;
-use bellwether_world::{harness::Harness, input::Transaction, world::is_deployer};
+use bellwether_world::{
+    harness::Harness,
+    input::Transaction,
+    world::{ACTORS, is_deployer},
+};
 use revm::context::result::HaltReason;
 
 /// The minimum bit width at which a match between an operand and a truncated hash is not a coincidence. Heuristic.
 const MIN_HASH_BITS: u16 = 32;
+const BALANCE_OF: &str = "balanceOf(address)";
 
 /// The effect of the wrapped result. It holds if there is no effect or the code checks for the overflow.
 pub fn difference(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Difference> {
@@ -72,10 +77,24 @@ fn saturate(
         Divergence::Events(_) => Arrival::Logged,
         _ => Arrival::Passed,
     };
+    let [wrapped, exact] = [&compared.actual, &compared.counterfactual].map(|run| tokens_of_actors(runner, run));
     Some((
-        Difference { wrap, arrival, preimages: compared.actual.preimages.clone() },
+        Difference { wrap, arrival, changes_balances: wrapped != exact, preimages: compared.actual.preimages.clone() },
         Counterfactual::new("with exact arithmetic", compared),
     ))
+}
+
+/// The sum of the actors' balances in the called contract after a run. `None` unless that is a token.
+fn tokens_of_actors(runner: &mut Runner<'_>, run: &Run) -> Option<U512> {
+    let (table, call) = (&runner.harness.calls, &run.last().transaction);
+    let called = table.instance(call.call.target);
+    called.interface.by_signature(BALANCE_OF)?;
+    let token = call.at.unwrap_or(called.address);
+    let balances = ACTORS.iter().map(|actor| {
+        let balance = Term::after(Query::new(token, BALANCE_OF, vec![Term::Account(actor.address)]));
+        balance.value(runner, run.last()).map(U512::from)
+    });
+    balances.sum()
 }
 
 /// Whether the violation stays once the deployer's arguments are capped at `bits` bits.

@@ -1,23 +1,18 @@
-//! Finds the made-up values that a violation needs, such as a stub's return values or an extreme constructor argument.
+//! Finds the made-up values that a violation needs, such as a stub's return values.
 //! The calls run again with realistic values. If the violation then disappears, the finding states an [`Assumption`].
 
-use super::{
-    attacker::{self, StrangerPower},
-    caveats::is_division,
-    checks::has_made_up_operand,
-    operands::{needs_attackers_answers, needs_invented_token},
-};
+use super::{caveats::is_division, invented_token};
 use crate::{
     attack::{Lab, UNIT},
-    experiment::{Intervention, Scenario, map_amounts},
-    proof::{Assumption, Grounds, Proof, Violation},
+    experiment::Intervention,
+    proof::{Assumption, Proof, Reason, Violation},
 };
-use alloy_primitives::{Address, U256};
+use alloy_primitives::U256;
 use bellwether_source::compile::SourceId;
 use bellwether_world::{
     harness::Harness,
-    input::{Field, Function, FunctionKind, Instance, Origin, Parameter, Transaction, Type, Value, packed::has_part},
-    world::{World, is_actor, is_deployer},
+    input::{Field, Function, FunctionKind, Instance, Origin, Transaction, Type, packed::has_part},
+    world::is_deployer,
 };
 use std::collections::BTreeSet;
 
@@ -34,21 +29,15 @@ pub(crate) fn needed(lab: &mut Lab<'_>, violation: &Violation, proof: &Proof, is
     }
     let calls = proof.attack.as_ref().unwrap_or(&lab.sequence.transactions);
     if !is_check && is_permitted_by_stand_in(lab, calls) {
-        return Some(Assumption::PermittedByStandIn);
+        return Some(Assumption::made_up("a stand-in to answer that the caller is allowed"));
     }
     if needs_only_dependencies(lab, proof.attack.as_deref(), violation) {
-        return Some(Assumption::OnlyDependencies);
+        return Some(Reason::OnlyDependencies.stated());
     }
-    if is_check && needs_invented_token(lab, violation) {
-        return Some(Assumption::LyingToken);
+    if is_check && invented_token::is_needed(lab, violation) {
+        return Some(Reason::MadeUpAnswer.as_in("it needs a token of the attacker that misreports its balances"));
     }
-    // Arithmetic fails for some numbers in any contract, so it needs more realistic values than other grounds do.
-    let of_arithmetic = match proof.grounds {
-        Grounds::LedThere { .. } => needed_by_failed_check(lab, violation),
-        Grounds::Wraps(_) => needed_by_overflow(lab, violation),
-        _ => None,
-    };
-    of_arithmetic.or_else(|| unrealistic_answers(lab, calls, violation))
+    unrealistic_answers(lab, calls, violation)
 }
 
 /// Whether an unprivileged account's last call asks a stand-in about that account, and gets a yes or a role.
@@ -65,33 +54,6 @@ fn is_permitted_by_stand_in(lab: &mut Lab<'_>, calls: &[Transaction]) -> bool {
             && has_part(&call.input, &last.sender[..])
             && call.output.get(..32).is_some_and(is_yes)
     })
-}
-
-fn needed_by_failed_check(lab: &mut Lab<'_>, violation: &Violation) -> Option<Assumption> {
-    if needs_appointed_contract(lab, violation) {
-        return Some(Assumption::UnknownContract);
-    }
-    if passes_attacker_contract(lab) {
-        return Some(Assumption::CallersContract);
-    }
-    if needs_extreme_setup(lab, violation) {
-        return Some(Assumption::ExtremeSetup);
-    }
-    if needs_arbitrary_numbers(lab, violation) || has_made_up_operand(lab) == Some(true) {
-        return Some(Assumption::ArbitraryNumbers);
-    }
-    None
-}
-
-fn needed_by_overflow(lab: &mut Lab<'_>, violation: &Violation) -> Option<Assumption> {
-    if let Some(assumption) = needs_attackers_answers(lab, violation) {
-        return Some(assumption);
-    }
-    if needs_extreme_setup(lab, violation) {
-        return Some(Assumption::ExtremeSetup);
-    }
-    (needs_arbitrary_numbers(lab, violation) || needs_made_up_record(lab, violation))
-        .then_some(Assumption::ArbitraryNumbers)
 }
 
 /// Whether a violation is in a dependency, and needs no call of the project's own code. The project has no line to fix then.
@@ -123,13 +85,6 @@ fn calls_project(harness: &Harness, call: &Transaction) -> bool {
     !is_dependency(harness, harness.build.contract(contract).source)
 }
 
-/// Whether the violation needs a malicious contract that only a privileged account can install.
-fn needs_appointed_contract(lab: &mut Lab<'_>, violation: &Violation) -> bool {
-    lab.has_callback_or_gas_limit()
-        && attacker::unprivileged(lab, violation).power == StrangerPower::None
-        && lab.gap(false).is_none()
-}
-
 /// The return values of stubs without which the violation disappears, if no real dependency returns them.
 fn unrealistic_answers(lab: &mut Lab<'_>, calls: &[Transaction], violation: &Violation) -> Option<Assumption> {
     let table = &lab.harness.calls;
@@ -154,7 +109,8 @@ fn unrealistic_answers(lab: &mut Lab<'_>, calls: &[Transaction], violation: &Vio
     if !lab.control(&scenario, &corrections, violation).is_held() {
         return None;
     }
-    Some(Assumption::UnrealisticAnswer(Vec::from_iter(function_names).join(" or ")))
+    let functions = Vec::from_iter(function_names).join(" or ");
+    Some(Reason::MadeUpAnswer.as_in(format!("it needs an unrealistic answer from a mock to {functions}")))
 }
 
 /// A realistic replacement for a word that a stub's function returns; `None` if the word is realistic already.
@@ -171,98 +127,4 @@ fn realistic_word(function: &Function, field: &Field, word: U256, violation: &Vi
     let is_too_large = magnitude.bit_len() > MAX_ANSWER_BITS;
     let may_be_zero_divisor = word.is_zero() && is_division(violation);
     (is_too_large || may_be_zero_divisor).then_some(UNIT)
-}
-
-/// Whether the violation disappears once every stub returns 1e18 for each number. A stub's zeros and fuzzed values say
-/// nothing about the real contract.
-fn needs_arbitrary_numbers(lab: &mut Lab<'_>, violation: &Violation) -> bool {
-    holds_with_answers(lab, violation, sets_stub_number, UNIT)
-}
-
-/// Whether the violation disappears once every stub's struct is empty. Such a record is the state of another protocol, which
-/// only earlier calls of the contract may fill.
-fn needs_made_up_record(lab: &mut Lab<'_>, violation: &Violation) -> bool {
-    let sets_record = |function: &Function| {
-        function.kind == FunctionKind::Answer
-            && matches!(function.inputs[..], [Parameter { ty: Type::Tuple { .. }, .. }])
-    };
-    holds_with_answers(lab, violation, sets_record, U256::ZERO)
-}
-
-/// Whether the sequence has no violation if the chosen answers of stubs have one number throughout.
-fn holds_with_answers(
-    lab: &mut Lab<'_>,
-    violation: &Violation,
-    is_chosen: fn(&Function) -> bool,
-    number: U256,
-) -> bool {
-    let table = &lab.harness.calls;
-    let mut calls = Vec::new();
-    for &call in table.calls() {
-        if is_chosen(table.function(call)) {
-            let mut answer = Transaction::with_nothing(call, World::owner(), table);
-            map_amounts(table, &mut answer, |_| number);
-            calls.push(answer);
-        }
-    }
-    if calls.is_empty() {
-        return false;
-    }
-
-    for transaction in &lab.sequence.transactions {
-        if !is_chosen(table.function(transaction.call)) {
-            calls.push(transaction.clone());
-        }
-    }
-    let Some(scenario) = lab.scenario_of(calls) else { return false };
-    lab.control(&scenario, &[], violation).is_held()
-}
-
-/// Whether a function sets a number that a stub returns, such as a price. The getters of ERC-20 do not count.
-fn sets_stub_number(function: &Function) -> bool {
-    function.kind == FunctionKind::Answer
-        && matches!(function.inputs[..], [Parameter { ty: Type::Uint(64..), .. }])
-        && !matches!(function.name.as_str(), "allowance" | "balanceOf" | "decimals")
-}
-
-/// Whether the last call passes the attacker's contract where the code expects a contract of some type.
-fn passes_attacker_contract(lab: &Lab<'_>) -> bool {
-    let table = &lab.harness.calls;
-    let Some(last) = lab.last_call() else { return false };
-    let call = &last.calls[0];
-    let function = table.function(call.call);
-    for (field, word) in call.words(table) {
-        if !matches!(field.leaf(function), Some(Type::Contract { .. })) {
-            continue;
-        }
-        let account = Address::from_word(word.into());
-        let has_callback = call.callback.as_ref().is_some_and(|callback| callback.account == account);
-        if is_actor(account) && (last.start.has_code(account) || has_callback) {
-            return true;
-        }
-    }
-    false
-}
-
-/// Whether the violation needs a fuzzed setup with a number above any real amount.
-fn needs_extreme_setup(lab: &mut Lab<'_>, violation: &Violation) -> bool {
-    let setup = &lab.sequence.setup;
-    if setup == lab.harness.planned_setup(setup) {
-        return false;
-    }
-    if !setup.deployments().any(|deployment| deployment.arguments.iter().any(is_extreme)) {
-        return false;
-    }
-    let Some(planned_start) = lab.starts().into_iter().next() else { return false };
-    let scenario = Scenario::new(planned_start, lab.sequence.transactions.clone());
-    lab.control(&scenario, &[], violation).is_held()
-}
-
-/// Whether a value is or contains a number above any real amount.
-fn is_extreme(value: &Value) -> bool {
-    if let Some((number, _)) = value.as_uint() {
-        return number.bit_len() > MAX_ANSWER_BITS;
-    }
-    let items = value.as_fixed_seq().or(value.as_array());
-    items.is_some_and(|items| items.iter().any(is_extreme))
 }

@@ -6,9 +6,9 @@ use crate::{
     experiment::{
         Asset, Divergence, Experiment,
         Intervention::{self, React},
-        Observable, Override, Relation, Run, Scenario,
+        Observable, Override, Relation, Scenario,
     },
-    proof::{Assumption, Counterfactual, Violation},
+    proof::{Counterfactual, Violation},
 };
 use alloy_primitives::Address;
 use bellwether_evm::evm::FailureKind;
@@ -21,7 +21,7 @@ use bellwether_world::{
 pub fn ignores_recipient(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Vec<Transaction>> {
     judged(lab, |lab| {
         let mut accepted = lab.vary(&lab.last_call()?, &[React(0, None)]);
-        let Sighting { run, failure } = lab.sighting(&accepted, violation)?;
+        let failure = lab.sighting(&accepted, violation)?.failure;
         let FailureKind::CallOut { account, to, pays, .. } = failure.kind else { return None };
         // A payment that the contract cannot afford fails in both runs.
         let is_unpaid = pays && lab.runner.executor.observation().unpaid.is_some();
@@ -43,7 +43,6 @@ pub fn ignores_recipient(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<
         if !is_unnoticed(lab, &refused, (failing, to), React(0, None), events)? {
             return Some(Judgement::Held(()));
         }
-        lower_without_loss(lab, &run, pays && !is_unpaid);
         let whole = lab.scenario()?;
         Some(Judgement::Violated(lab.vary(&whole, &[React(whole.last(), reverts)]).calls))
     })
@@ -54,21 +53,14 @@ pub fn ignores_contract(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<(
     judged(lab, |lab| {
         let scenario = lab.last_call().filter(|it| it.calls[0].is_plain())?;
         let failing = lab.sighting(&scenario, violation)?;
-        let FailureKind::FailedCall { to: callee, pays, .. } = failing.failure.kind else { return None };
+        let FailureKind::FailedCall { to: callee, .. } = failing.failure.kind else { return None };
         let mut calls = failing.run.calls.iter();
         let call =
             calls.find(|call| !call.success && call.depth == failing.failure.depth + 1 && call.target == callee)?;
-        lower_without_loss(lab, &failing.run, pays);
         let succeeds = Override::Callee { callee, input: call.input.clone(), output: call.output.clone() };
         is_unnoticed(lab, &scenario, (failing, callee), Intervention::Override(0, succeeds), Observable::Events)
             .map(|it| Judgement::of(it.then_some(())))
     })
-}
-
-fn lower_without_loss(lab: &mut Lab<'_>, run: &Run, pays: bool) {
-    if !pays && run.last().before.changes(run.end()).is_empty() {
-        lab.assume(Assumption::NoLoss);
-    }
 }
 
 /// Whether the callee's failure is the only difference that `succeeds` makes. That difference becomes the proof.

@@ -1,9 +1,9 @@
-//! Finds the preconditions that make a violation less serious, such as an empty pool, a mock or an open initializer.
+//! Finds the preconditions that make a violation less serious, such as a mock or an open initializer.
 //! Several judges and oracles share these tests. They decide what follows for the finding.
 
 use crate::{
-    attack::{Lab, Sighting, UNIT, account_storage::is_keyed_by, calls::sent_by, senders::bystanders},
-    experiment::{Intervention, Override, Record, Run, Scenario},
+    attack::{Lab, Sighting, account_storage::is_keyed_by, calls::sent_by, senders::bystanders},
+    experiment::{Intervention, Record, Run, Scenario},
     proof::{Cause, Violation},
 };
 use alloy_primitives::Address;
@@ -14,34 +14,6 @@ use bellwether_world::{
     input::{Callback, CallbackAction, InstanceId, Origin, Transaction, packed::has_part},
     world::{is_actor, is_deployer},
 };
-use std::collections::BTreeSet;
-
-/// Whether a division by zero happens in a pool that is still empty: it needs no earlier call that moves an asset, and
-/// passes once a variable that has always been zero is set.
-pub(crate) fn is_empty_pool(lab: &mut Lab<'_>, violation: &Violation) -> bool {
-    if !is_division(violation) {
-        return false;
-    }
-    let Some(scenario) = lab.minimal(violation) else { return false };
-    let Some(run) = lab.runner.run(&scenario) else { return false };
-
-    let mut always_zero = BTreeSet::new();
-    for read in &lab.runner.executor.observation().reads {
-        if run.records.iter().all(|record| record.before.slot(read.address, read.slot).is_zero()) {
-            always_zero.insert(*read);
-        }
-    }
-    if run.records.iter().any(|record| lab.moves_assets(record)) {
-        return false;
-    }
-    for read in always_zero {
-        let set_variable = Intervention::Override(0, Override::Store(read.address, read.slot, UNIT));
-        if lab.success(&run.last().scenario(), &[set_variable]).is_some() {
-            return true;
-        }
-    }
-    false
-}
 
 /// Whether an instance is a stub, or a mock of the project.
 pub(super) fn is_mock(lab: &Lab<'_>, id: InstanceId) -> bool {

@@ -1,29 +1,19 @@
 //! Judges whether a failed check, such as an `assert` or a panic, shows a bug or only rejects its input. The failing
-//! call runs again with other arguments, with other storage, and right after the setup.
+//! call runs again with other arguments, and in earlier states.
 
-use super::caveats::is_division;
 use crate::{
-    attack::{Lab, arguments::others, calls::with_word},
-    experiment::{Intervention, Override, Scenario},
+    attack::{Lab, arguments::others},
     proof::{Cause, ComparedWord, Place, Violation, operands},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::{
     code::{BlockId, Exit, Program, ProgramId},
-    evm::{Branch, Failure, FailureKind, Observation, Outcome, SlotAccess, Snapshot},
+    evm::{Failure, FailureKind, Observation, Outcome, SlotAccess, Snapshot},
 };
 use bellwether_source::compile::SourceRange;
-use bellwether_syntax::{Syntax, Tree};
-use bellwether_world::{
-    input::{CallTable, Field, FunctionKind, PropertyKind, Transaction, Type, ValuePart},
-    world::is_actor,
-};
+use bellwether_syntax::Tree;
+use bellwether_world::input::{PropertyKind, Transaction};
 use std::collections::BTreeSet;
-
-/// The most arrays that are lengthened for one check. Heuristic.
-const MAX_ARRAYS: usize = 8;
-/// The most slots that are varied for one check. Heuristic.
-const MAX_SLOTS: usize = 128;
 
 /// The bytecode-level details of a failed check.
 struct FailedCheck {
@@ -115,67 +105,18 @@ fn failure_index(lab: &mut Lab<'_>, state: &Snapshot, call: &Transaction, violat
     Some(index)
 }
 
-/// Whether the earlier calls only made the check reachable, and changed none of its operands.
-pub(crate) fn is_only_reached(lab: &mut Lab<'_>, violation: &Violation) -> bool {
-    divides_by_argument(lab, violation) == Some(true)
-        || checks_argument_length(lab, violation) == Some(true)
-        || has_untouched_operand(lab, violation) == Some(true)
-}
-
-/// Whether the check fails on the length of an array that the caller passed. A longer array must end differently, if
-/// only at an earlier check of its items, and no variable that the call reads may affect the comparison.
-fn checks_argument_length(lab: &mut Lab<'_>, violation: &Violation) -> Option<bool> {
-    let table = &lab.harness.calls;
-    let last = lab.last.as_ref()?;
-    let start = last.start.clone();
-    let before = last.before.clone();
-    let call = last.transaction;
-
-    let mut lengths = call.words(table);
-    lengths.retain(|(field, _)| is_length(field));
-    if lengths.is_empty() {
-        return None;
-    }
-    let check = failed_check(lab, &before, call, violation)?;
-    let operands = compared_words(lab, &before, call, violation)?;
-    let block = check.block?;
-
-    // An array that is too short has the smaller operand as its length.
-    let smaller = operands[0].min(operands[1]);
-    let mut short_arrays = lengths.iter().filter(|(_, length)| *length == smaller).take(MAX_ARRAYS);
-    let depends_on_length = short_arrays.any(|(field, length)| {
-        let Some(longer) = with_word(table, call, field, *length + U256::ONE) else { return false };
-        compared_words(lab, &before, &longer, violation) != Some(operands)
-    });
-    if !depends_on_length || check.reads.len() > MAX_SLOTS {
-        return Some(false);
-    }
-
-    for &SlotAccess { address, slot } in &check.reads {
-        let initial = start.slot(address, slot);
-        let incremented = before.slot(address, slot).wrapping_add(U256::ONE);
-        for word in [initial, incremented] {
-            let state = before.with_slot(address, slot, word);
-            let operands_differ = compared_words(lab, &state, call, violation) != Some(operands);
-            if operands_differ && enters_block(lab.runner.executor.observation(), check.program, block) {
-                return Some(false);
-            }
-        }
-    }
-    Some(true)
-}
-
-fn is_length(field: &Field) -> bool {
-    matches!(field, Field::Argument { position, .. } if position.part == ValuePart::Length)
-}
-
-/// The operands of the failing comparison, if a call shows the violation.
-fn compared_words(lab: &mut Lab<'_>, state: &Snapshot, call: &Transaction, violation: &Violation) -> Option<[U256; 2]> {
-    if !shows(lab, state, call, violation) {
-        return None;
-    }
-    let branch = failing_branch(lab.runner.executor.observation())?;
-    Some([branch.left, branch.right])
+/// Whether the same call gets past the check in an earlier state of the sequence, so that the calls since have broken it.
+/// Otherwise they may only have opened the way to a check that never passes for these arguments.
+pub(crate) fn has_passed_earlier(lab: &mut Lab<'_>, violation: &Violation) -> Option<bool> {
+    let scenario = lab.scenario()?;
+    let run = lab.runner.run(&scenario)?;
+    let (last, earlier) = run.records.split_last()?;
+    let check = failed_check(lab, &last.before, &last.transaction, violation)?;
+    Some(earlier.iter().rev().any(|record| {
+        let Some(run) = lab.runner.step(&record.before, last.transaction.clone()) else { return false };
+        let observation = lab.runner.executor.observation();
+        run.succeeded() && check.block.is_none_or(|block| enters_block(observation, check.program, block))
+    }))
 }
 
 fn enters_block(observation: &Observation, program: ProgramId, block: BlockId) -> bool {
@@ -190,119 +131,12 @@ fn is_failed_check(failure: &Failure) -> bool {
     matches!(failure.kind, FailureKind::Panic(_) | FailureKind::Invalid)
 }
 
-/// The branch of the last check that failed. A proxy or another caller still branches as it passes the revert on.
-fn failing_branch(observation: &Observation) -> Option<&Branch> {
-    let failure = observation.failures.iter().rfind(|failure| is_failed_check(failure))?;
-    observation.branches.iter().rfind(|branch| branch.program == failure.program)
-}
-
-/// Whether the check compares zero or an argument against a variable that no call has written. The earlier calls then
-/// only made the check reachable.
-fn has_untouched_operand(lab: &mut Lab<'_>, violation: &Violation) -> Option<bool> {
-    let table = &lab.harness.calls;
-    let scenario = lab.minimal(violation)?;
-    let run = lab.runner.run(&scenario)?;
-    let observation = lab.runner.executor.observation();
-    let check = failing_branch(observation)?;
-    let variable = *observation.reads.last()?;
-    let initial = scenario.start.slot(variable.address, variable.slot);
-    let compared = other_operand([check.left, check.right], initial)?;
-
-    let is_unchanged = run.records.iter().all(|record| record.before.slot(variable.address, variable.slot) == initial);
-    if !is_unchanged || writes_slot(observation, variable) {
-        return Some(false);
-    }
-    let call = &run.last().transaction;
-    let arguments = passed_numbers(table, call);
-    if !compared.is_zero() && !arguments.contains(&compared) {
-        return Some(false);
-    }
-    if passes_with_variable_above(lab, &scenario, variable, compared, violation) {
-        return Some(true);
-    }
-
-    // The next entry of a batch would fail the same check, so the variable has to exceed them all.
-    let is_batch = call.arguments.iter().any(|argument| argument.as_array().is_some_and(|items| items.len() > 1));
-    if !is_batch {
-        return Some(false);
-    }
-    let largest = arguments.into_iter().max()?;
-    Some(passes_with_variable_above(lab, &scenario, variable, largest, violation))
-}
-
-/// The signed and unsigned arguments of a call. A proxy's `fallback` declares none, so any word after the selector may be one.
-fn passed_numbers(table: &CallTable, call: &Transaction) -> Vec<U256> {
-    let function = table.function(call.call);
-    if function.kind == FunctionKind::Fallback {
-        let calldata = call.calldata(table);
-        return bellwether_evm::abi_words(calldata.get(4..).unwrap_or_default()).collect();
-    }
-    let mut words = call.words(table);
-    words.retain(|(field, _)| matches!(field.leaf(function), Some(Type::Uint(_) | Type::Int(_))));
-    words.into_iter().map(|(_, word)| word).collect()
-}
-
-/// Whether the violation disappears once a variable exceeds a number. This is taken for granted if no word is larger.
-fn passes_with_variable_above(
-    lab: &mut Lab<'_>,
-    scenario: &Scenario,
-    variable: SlotAccess,
-    number: U256,
-    violation: &Violation,
-) -> bool {
-    if number == U256::MAX {
-        return true;
-    }
-    let larger = Override::Store(variable.address, variable.slot, number + U256::ONE);
-    lab.control(scenario, &[Intervention::Override(scenario.last(), larger)], violation).is_held()
-}
-
 /// The operand that `known` is compared with; `None` if neither operand is `known`.
 fn other_operand([left, right]: [U256; 2], known: U256) -> Option<U256> {
     if left == known {
         return Some(right);
     }
     (right == known).then_some(left)
-}
-
-/// Whether the called function divides by a zero argument, or by the length of an empty argument.
-fn divides_by_argument(lab: &Lab<'_>, violation: &Violation) -> Option<bool> {
-    let call = lab.last.as_ref()?.transaction;
-    let Place { source, span, .. } = violation.place;
-    let (function_source, function_span) = lab.harness.definition(call.call)?;
-    if !is_division(violation) || function_source != source || !function_span.contains(span) {
-        return None;
-    }
-
-    let semantics = lab.harness.build.semantics();
-    let (Syntax::Binary { right, .. } | Syntax::Assignment { right, .. }) = semantics.at((source, span)).syntax()
-    else {
-        return None;
-    };
-    let divisor = match right.bare().syntax() {
-        Syntax::Member { base, name: "length" } => base,
-        _ => right.bare(),
-    };
-    let declaration = *semantics.definitions(divisor).first()?;
-    let function = declaration.enclosing_function().as_function()?;
-    let position = function.parameters().iter().position(|parameter| parameter == declaration)?;
-
-    let argument = call.arguments.get(position)?;
-    let parameter = lab.harness.calls.function(call.call).inputs.get(position)?;
-    Some(*argument == parameter.ty.zero())
-}
-
-/// Whether the check fails on a word that a stub or an attacker's contract has just returned.
-pub(crate) fn has_made_up_operand(lab: &mut Lab<'_>) -> Option<bool> {
-    let last_call = lab.last_call()?;
-    let run = lab.runner.run(&last_call)?;
-    let check = failing_branch(lab.runner.executor.observation())?;
-    let smaller_operand = check.left.min(check.right);
-
-    let last_success = run.calls.iter().rfind(|call| call.success)?;
-    let is_made_up = is_actor(last_success.target) || lab.harness.calls.is_stand_in(last_success.target);
-    let returns_operand = bellwether_evm::abi_words(&last_success.output).any(|word| word == smaller_operand);
-    Some(is_made_up && returns_operand)
 }
 
 /// A call with other arguments that passes the check on the same state and reads the same slots.

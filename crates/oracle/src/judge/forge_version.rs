@@ -3,7 +3,7 @@
 use crate::{
     attack::{Lab, effects::callee},
     experiment::map_accounts,
-    proof::{Assumption, Violation},
+    proof::{Reason, Violation},
 };
 use alloy_primitives::Address;
 use bellwether_evm::evm::{CallKind, Outcome, Snapshot, Status};
@@ -18,7 +18,7 @@ use std::{collections::BTreeMap, sync::Arc};
 /// Lowers the failure of a test that may pass with the user's forge.
 pub(crate) fn triage(lab: &mut Lab<'_>, violation: &Violation, ended: Option<&Status>) {
     if ended == Some(&Status::Revert) && passes_before_forge_1(lab, violation) {
-        lab.assume(Assumption::InternalRevert);
+        lab.assume(Reason::ForgeVersion.as_in("it expects a revert in its own frame, which fails since forge 1.0; set `allow_internal_expect_revert = true` in foundry.toml"));
     } else {
         triage_isolation(lab, violation, ended);
     }
@@ -59,7 +59,7 @@ fn triage_isolation(lab: &mut Lab<'_>, violation: &Violation, ended: Option<&Sta
         return;
     }
     if chain.is_isolation_guessed() {
-        lab.assume(Assumption::GuessedIsolation);
+        lab.assume(Reason::ForgeVersion.as_in("it fails before forge 1.8, and passes with `isolate = true`, the default since then; set `isolate` in foundry.toml"));
     } else {
         let current = if chain.isolate { "on" } else { "off" };
         let hint = format!("It passes with `isolate = {opposite}`; isolation is {current} by default in {source}.");

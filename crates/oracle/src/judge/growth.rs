@@ -12,7 +12,7 @@ use crate::{
         Intervention::{Repeat, Replace},
         Law, Run, Scenario,
     },
-    proof::{Assumption, Checked::Violated, Proof},
+    proof::{Checked::Violated, Proof, Reason},
 };
 use alloy_primitives::U256;
 use bellwether_evm::evm::TRANSACTION_GAS_CAP;
@@ -58,6 +58,9 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgem
             loss,
             "Process the list in batches.",
         );
-        Some(Violated(Proof { law: None, ..exploit }.assuming(Assumption::UntriedGrowth)))
+        Some(Violated(
+            Proof { law: None, ..exploit }
+                .assuming(Reason::IntendedEffect.as_in("that many calls were not run, and the code may limit them")),
+        ))
     })
 }

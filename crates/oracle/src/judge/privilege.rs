@@ -4,6 +4,7 @@
 use super::{
     caveats::is_mock,
     judgement::{HELD, Judgement, judged},
+    ownership::{self, owner_getter},
     subject_access::guard,
 };
 use crate::{
@@ -18,7 +19,7 @@ use crate::{
         Intervention::{Delay, Drop, Impersonate, Replace},
         Law, Query, Record, Run, Scenario, Select, Term, magnitude,
     },
-    proof::{Assumption, Checked::Violated, Proof},
+    proof::{Checked::Violated, Proof},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{Branch, CallKind, Edge, Snapshot};
@@ -123,7 +124,8 @@ fn takes_standard_role(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Opt
     let Some(attack) = unaided_attack(lab, scenario, Goal::ChangeOwner) else { return HELD };
     let law = stays_the_same(&owner_getter(lab));
     let loss = "`owner()` changes, although the owner made no call.".to_owned();
-    let exploit = Proof::new(attack, law, "anyone can change the owner", loss, REMEDY);
+    let shows_harm = ownership::is_taken(lab, &attack) == Some(true);
+    let exploit = Proof::new(attack, law, "anyone can change the owner", loss, REMEDY).with_harm(shows_harm);
     Some(judged(lab, |lab| triage(lab, exploit, Goal::ChangeOwner)))
 }
 
@@ -156,10 +158,6 @@ fn changes_owner(lab: &mut Lab<'_>, run: &Run) -> bool {
     }
     let is_changed = stays_the_same(&getter).breach(&mut lab.runner, last).is_some();
     is_changed && !is_read_by_constructor(run, &getter)
-}
-
-fn owner_getter(lab: &Lab<'_>) -> Query {
-    Query::new(lab.subject.address, "owner()", Vec::new())
 }
 
 /// The law that a call does not change a getter's result.
@@ -215,14 +213,7 @@ fn passes_role_check(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Optio
         exploit.law = None;
     }
 
-    let mut judgement = judged(lab, |lab| triage(lab, exploit, goal));
-    let displaces_holder = check.is_exclusive() && is_assigned;
-    if let Violated(proof) = &mut judgement
-        && !displaces_holder
-    {
-        proof.assume(Assumption::SharedRole);
-    }
-    Some(judgement)
+    Some(judged(lab, |lab| triage(lab, exploit, goal)))
 }
 
 /// The check of a role that is vacant after setup: the deployer claims the role with a free call, but the attacker can
@@ -420,7 +411,7 @@ pub(super) fn asks_mock_authority(lab: &mut Lab<'_>, record: &Record) -> bool {
     false
 }
 
-/// Blames the call that first writes the attacker's address, and sets the level by the attack's preconditions.
+/// Blames the call that first writes the attacker's address, and checks the attack's preconditions.
 fn triage(lab: &mut Lab<'_>, exploit: Proof, goal: Goal) -> Option<Judgement> {
     let attack = lab.scenario_of(exploit.attack.clone()?)?;
     let run = lab.runner.run(&attack)?;
@@ -439,13 +430,8 @@ fn triage(lab: &mut Lab<'_>, exploit: Proof, goal: Goal) -> Option<Judgement> {
     }
 
     let fault = run.records.iter().position(|record| stores_address(record, attacker)).unwrap_or(0);
-    let is_free = attack.calls.iter().all(|call| call.value.is_zero());
     let mut proof = exploit.blaming(fault).starting(0);
     proof.initializer = works_once.then_some(attack.calls[0].call);
-    if is_free && !works_once {
-        // Nobody intends a role to be free for the taking.
-        proof.assumptions.retain(|assumption| *assumption != Assumption::UnintendedEffect);
-    }
     Some(Violated(proof))
 }
 

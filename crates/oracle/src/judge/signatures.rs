@@ -15,7 +15,7 @@ use crate::{
         signatures::{forgeries, invalid, without_signature},
     },
     experiment::{Intervention::Replace, Law, Ledger, Record, Run, Scenario, magnitude},
-    proof::{Assumption, Checked::Violated, Proof},
+    proof::{Checked::Violated, Proof, Reason},
 };
 use alloy_primitives::{Address, B256, U256};
 use bellwether_evm::evm::{
@@ -183,7 +183,7 @@ pub(crate) fn twice(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
         };
         let mut exploit = Proof::new(scenario.clone(), Law::reverts(), title, loss, remedy).starting(first_use);
         if payout.is_none() {
-            exploit = exploit.assuming(Assumption::HarmlessReplay);
+            exploit = exploit.assuming(Reason::IntendedEffect.as_in("the second call gives no asset away"));
         }
         Some(Violated(exploit))
     })
@@ -317,7 +317,7 @@ pub(crate) fn unbound(lab: &mut Lab<'_>, scenario: &Scenario, signed: &SignedRun
         let loss = format!("On each instance that trusts this signer, {payout}.");
         let remedy = "Include `address(this)` and `block.chainid` in the digest.";
         let exploit = Proof::new(scenario.clone(), Law::reverts(), title, loss, remedy);
-        Some(Violated(exploit.assuming(Assumption::SecondDeployment)))
+        Some(Violated(exploit.assuming(Reason::OtherDeployment.as_in("it needs a second deployment"))))
     })
 }
 

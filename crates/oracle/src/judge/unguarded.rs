@@ -34,6 +34,9 @@ use bellwether_world::{
     world::{ACTORS, is_actor},
 };
 
+/// The title of a write that no restricted function makes, so that the attacker takes no right from anyone.
+const OPEN_SETTING: &str = "anyone can overwrite a setting";
+
 /// The title of a finding, and the sentences that say why the variable is protected.
 type Reason = (&'static str, String);
 
@@ -54,7 +57,8 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario, run: &Run) -> Judgem
             WriteKind::Mint(_) => Law::reverts(),
             _ => Law::equal(Term::stored(write.variable.0, write.variable.1), Term::Number(write.old_value())),
         };
-        is_real.then(|| Violated(Proof::new(write.scenario.clone(), law, title, loss, REMEDY)))
+        let proof = Proof::new(write.scenario.clone(), law, title, loss, REMEDY);
+        is_real.then(|| Violated(proof.with_harm(title != OPEN_SETTING)))
     })
 }
 
@@ -166,7 +170,7 @@ fn role_grant(lab: &mut Lab<'_>, write: &FreeWrite, access: &SubjectAccess) -> O
         holder.map_or("it".to_owned(), |holder| format!("{}'s entry", holder.name)),
         name_of(lab, grant)
     );
-    Some(("anyone can overwrite a setting", loss))
+    Some((OPEN_SETTING, loss))
 }
 
 /// Whether a numeric argument chooses the entry. Such a mapping or array may be shared on purpose.

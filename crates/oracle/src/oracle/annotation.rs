@@ -10,7 +10,7 @@ use super::{
 use crate::{
     attack::{Lab, flatten},
     judge::Judgement,
-    proof::{Assumption, BrokenAnnotation, Cause, Checked::Violated, Grounds, Place, PlaceKind, Proof, Violation},
+    proof::{BrokenAnnotation, Cause, Checked::Violated, Grounds, Place, PlaceKind, Proof, Reason, Violation},
 };
 use bellwether_evm::{
     code::Programs,
@@ -66,7 +66,7 @@ impl Oracle for AnnotationHolds {
                 let (what, remedy) = error.describe();
                 lab.draft.hint = Some(format!("Here {what}: {remedy}."));
                 let proof = lab.conclude(Grounds::Always("These calls are not checked."));
-                return Some(Violated(proof.assuming(Assumption::Unevaluated)));
+                return Some(Violated(proof.assuming(Reason::Unevaluated.implied())));
             }
             _ => return None,
         };

@@ -16,7 +16,7 @@ use crate::{
         attacker::{self, StrangerPower, Strangers},
         jump,
     },
-    proof::{Assumption, Checked::Violated, Grounds, Violation},
+    proof::{Checked::Violated, Grounds, Violation},
 };
 use bellwether_evm::{
     code::Programs,
@@ -82,7 +82,7 @@ impl Oracle for ArbitraryJump {
         let is_by_users = attack.iter().all(|transaction| !is_deployer(transaction.sender));
         let because = "Any unprivileged account can make the contract jump through an overwritten function \
                        pointer.";
-        let proof = lab.conclude(Grounds::Always(because)).assuming(Assumption::UnchosenJump);
+        let proof = lab.conclude(Grounds::Always(because));
         is_by_users.then(|| Violated(proof.shown_by(attack)))
     }
 }

@@ -14,13 +14,15 @@ use super::{
 use crate::{
     attack::{Lab, flatten},
     judge::{Judgement, checks, forge_version},
-    proof::{Assumption, Cause, Checked::Violated, Grounds, Proof, Violation},
+    proof::{Cause, Checked::Violated, Grounds, Proof, Reason, Violation},
 };
 use bellwether_evm::evm::{FailureKind, Status};
 use bellwether_source::compile::NodeKind;
 use bellwether_world::harness::{Harness, HarnessKind};
 
 const META: OracleMeta = oracle_meta!("assertion", "Assertion fails");
+
+const AS_REQUIRE: &str = "before Solidity 0.8, `assert` often stands for `require`";
 
 #[derive(Debug)]
 pub(super) struct Assertion;
@@ -71,22 +73,24 @@ impl Oracle for Assertion {
         let is_strict = lab.harness.is_in_assertion_mode();
         if violation.cause == Cause::Guard && !is_strict {
             // A guard validates its input, as the compiler's own checks do since 0.8.
-            return Some(Violated(check::prove(violation, lab).assuming(Assumption::LibraryGuard)));
+            return Some(Violated(check::prove(violation, lab).with_harm(false)));
         }
         let may_stand_for_require =
             violation.cause == Cause::Invalid(Some(NodeKind::Assert)) && !intent::is_harness(lab.harness());
         if may_stand_for_require && let Some(other) = checks::guarded_call(lab, violation) {
-            return Some(Violated(lab.conclude(Grounds::OtherArguments(other)).assuming(Assumption::AssertAsRequire)));
+            return Some(Violated(
+                lab.conclude(Grounds::OtherArguments(other)).assuming(Reason::Guard.as_in(AS_REQUIRE)),
+            ));
         }
         if !is_strict && checks::rejects_inferred_dependency(lab, violation) {
-            lab.assume(Assumption::GuessedDependency);
+            lab.assume(Reason::OtherDeployment.as_in("it checks a dependency that Bellwether has guessed"));
         }
         let accepted = if may_stand_for_require { checks::accepted_sender(lab, violation) } else { None };
         let grounds = match (checks::sides(lab, violation), accepted) {
             (None, _) => Grounds::Always("These calls make the assertion fail."),
             (Some(sides), None) => Grounds::Compared(sides[0], sides[1]),
             (Some(sides), Some(accepted)) => {
-                lab.assume(Assumption::AssertAsRequire);
+                lab.assume(Reason::Guard.as_in(AS_REQUIRE));
                 Grounds::RefusesSender { sides, accepted }
             }
         };

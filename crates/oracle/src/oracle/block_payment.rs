@@ -7,7 +7,7 @@ use crate::{
         Judgement,
         block::{self, Draw},
     },
-    proof::{Assumption, Cause, Checked::Violated, Grounds, Mover, Proof, Violation},
+    proof::{Cause, Checked::Violated, Grounds, Mover, Proof, Reason, Violation},
 };
 use bellwether_evm::evm::{FailureKind, Instruments, Status};
 
@@ -41,7 +41,6 @@ impl BlockPayment {
     }
 
     pub(super) fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
-        lab.assume(Assumption::ChosenBlock);
         if violation.cause == DRAWN {
             return self.prove_draw(violation, lab).map(Violated);
         }
@@ -52,12 +51,9 @@ impl BlockPayment {
 
     fn prove_draw(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Proof> {
         let (draw, is_entropy, word) = block::draw_at(lab, self.mover, violation.place)?;
-        let assumption = match draw {
-            Draw::StoresNumber if is_entropy => None,
-            Draw::StoresNumber => Some(Assumption::TurnCounter),
-            Draw::StoresWord => Some(Assumption::HashAsId),
-            Draw::ReturnsNumber => Some(Assumption::ReturnedNumber),
-        };
+        let is_random_number = is_entropy && matches!(draw, Draw::StoresNumber);
+        let assumption =
+            (!is_random_number).then(|| Reason::IntendedEffect.as_in("the number may only be an id or a count"));
         Some(lab.conclude(Grounds::Drawn(word)).assuming(assumption))
     }
 }

@@ -3,8 +3,8 @@
 use super::{execution::Execution, violations::Violations};
 use crate::{
     attack::{Lab, flatten},
-    judge::{caveats, checks},
-    proof::{Assumption, Cause, Grounds, Proof, Violation},
+    judge::checks,
+    proof::{Cause, Grounds, Proof, Reason, Violation},
 };
 use alloy_primitives::U256;
 use bellwether_evm::{
@@ -38,30 +38,28 @@ pub(super) fn is_propagated(cause: Cause, outcome: &Outcome) -> bool {
     }
 }
 
-/// Proves a failing check that may only be input validation. It is a bug if no call can succeed, or if earlier calls
-/// led to a state in which it fails for all arguments tried.
+/// Proves a failing check that may only be input validation. It is a bug if no call can succeed, or if the same call passed
+/// in an earlier state, and now fails with all arguments tried.
 pub(super) fn prove(violation: &Violation, lab: &mut Lab<'_>) -> Proof {
     if lab.is_in_setup() {
-        return lab.conclude(Grounds::InSetup).assuming(Assumption::InputValidation);
+        return lab.conclude(Grounds::InSetup).assuming(Reason::InvalidInput.implied());
     }
     if let Some(explanation) = checks::fails_in_every_call(lab, violation) {
-        return lab.conclude(Grounds::Always(explanation)).assuming(Assumption::AlwaysReverts);
+        return lab.conclude(Grounds::Always(explanation));
     }
-    let (grounds, assumption) = match checks::other_arguments(lab, violation) {
-        Ok(other) => (Grounds::OtherArguments(other), Assumption::InputValidation),
-        Err(_) if checks::fails_from_the_start(lab, violation) => (Grounds::FromTheStart, Assumption::InputValidation),
-        Err(_) if caveats::is_empty_pool(lab, violation) => {
-            (Grounds::Always("The divisor depends on a variable that is still zero."), Assumption::EmptyPool)
-        }
-        Err(_) if checks::is_only_reached(lab, violation) => {
-            (Grounds::Always("The earlier calls only opened the way to this check."), Assumption::UnchangedOperand)
-        }
+    let (grounds, reason) = match checks::other_arguments(lab, violation) {
+        Ok(other) => (Grounds::OtherArguments(other), Reason::InvalidInput),
+        Err(_) if checks::fails_from_the_start(lab, violation) => (Grounds::FromTheStart, Reason::InvalidInput),
+        Err(_) if checks::has_passed_earlier(lab, violation) != Some(true) => (
+            Grounds::Always("The earlier calls only opened the way to this check, which has never passed."),
+            Reason::Guard,
+        ),
         Err(tried) => {
             let needs_callback = flatten::needs_callback(lab, violation);
             return Proof { needs_callback, ..lab.conclude(Grounds::LedThere { tried }) };
         }
     };
-    lab.conclude(grounds).assuming(assumption)
+    lab.conclude(grounds).assuming(reason.implied())
 }
 
 /// Whether a call reverts with `Panic(code)`.

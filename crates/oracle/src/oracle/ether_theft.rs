@@ -17,7 +17,7 @@ use crate::{
         hijack::{self, Copied, Trick},
     },
     proof::{
-        Assumption, Cause,
+        Cause,
         Checked::{NotApplicable, Violated},
         Grounds, Violation,
     },
@@ -94,7 +94,7 @@ impl Oracle for EtherTheft {
         Some(match violation.cause {
             Cause::Other(PHISHING) => {
                 hijack::phishing(lab, violation).map_violation(|Trick { taken, tricked, attack }| {
-                    lab.conclude(Grounds::Tricked { taken, tricked }).assuming(Assumption::Phishing).shown_by(attack)
+                    lab.conclude(Grounds::Tricked { taken, tricked }).shown_by(attack)
                 })
             }
             Cause::Other(FRONT_RUNNING) => {
@@ -103,16 +103,11 @@ impl Oracle for EtherTheft {
                     if theft::theft(lab, violation).is_violated() {
                         return NotApplicable;
                     }
-                    Violated(
-                        lab.conclude(Grounds::Copied { taken, author })
-                            .assuming(Assumption::FrontRunning)
-                            .shown_by(attack),
-                    )
+                    Violated(lab.conclude(Grounds::Copied { taken, author }).shown_by(attack))
                 })
             }
             _ => theft::theft(lab, violation).map_violation(|Theft { token, taken, share, only_first, attack }| {
-                let proof = lab.conclude(Grounds::Taken { token, taken, share, only_first });
-                proof.assuming(only_first.then_some(Assumption::FirstCaller)).shown_by(attack)
+                lab.conclude(Grounds::Taken { token, taken, share, only_first }).shown_by(attack)
             }),
         })
     }

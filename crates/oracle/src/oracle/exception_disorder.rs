@@ -12,7 +12,7 @@ use super::{
 use crate::{
     attack::Lab,
     judge::{Judgement, callee},
-    proof::{Assumption, Grounds, Violation},
+    proof::{Grounds, Violation},
 };
 use bellwether_evm::evm::{FailureKind, Instruments, Status};
 use bellwether_world::world::is_actor;
@@ -51,9 +51,6 @@ impl Oracle for ExceptionDisorder {
             return None;
         }
         let grounds = Grounds::Always("Check the call's return value.");
-        Some(
-            callee::ignores_contract(lab, violation)
-                .map_violation(|()| lab.conclude(grounds).assuming(Assumption::IgnoredFailure)),
-        )
+        Some(callee::ignores_contract(lab, violation).map_violation(|()| lab.conclude(grounds)))
     }
 }

@@ -11,7 +11,7 @@ use super::{
 use crate::{
     attack::Lab,
     judge::Judgement,
-    proof::{Assumption, Cause, Checked::Violated, Grounds, Place, Proof, Violation},
+    proof::{Cause, Checked::Violated, Grounds, Place, Proof, Violation},
 };
 use bellwether_analysis::lookahead::Lookahead;
 use bellwether_evm::{
@@ -65,7 +65,7 @@ impl Oracle for FrozenEther {
     }
 
     fn prove(&self, _: &Violation, _: &mut Lab<'_>) -> Option<Judgement> {
-        Some(Violated(Proof::of(Grounds::LockedEther).assuming(Assumption::LockedEther)))
+        Some(Violated(Proof::of(Grounds::LockedEther)))
     }
 }
 

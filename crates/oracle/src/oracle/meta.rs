@@ -48,12 +48,12 @@ mod tests {
     fn default_levels() {
         for (oracle, level) in [
             ("assertion", Some(Level::Error)),
-            ("compiler-check", Some(Level::Warning)),
+            ("compiler-check", Some(Level::Information)),
             ("checked-arithmetic", Some(Level::Off)),
             ("arbitrary-write", Some(Level::Error)),
             ("assertions", None),
-            ("reentrancy", Some(Level::Error)),
-            ("timestamp", Some(Level::Warning)),
+            ("reentrancy", Some(Level::Warning)),
+            ("timestamp", Some(Level::Information)),
         ] {
             assert_eq!(OracleMeta::of(oracle).map(|meta| meta.level), level, "{oracle}");
         }

@@ -1,6 +1,7 @@
 //! `overflow`: unchecked arithmetic wraps (SWC-101): before 0.8, in `unchecked` blocks, in assembly, and in narrowing
 //! conversions. Triage reruns the call with a saturated result, which must change storage, payments, external calls or
-//! events, or make it revert. An overflow that the code tests for right away is not reported.
+//! events, or make it revert. It shows harm if it changes a token's balances. An overflow that the code tests
+//! for right away is not reported.
 //!
 //! Nor are amounts of more than [`MAX_BITS`] bits that no caller passes, and timestamps that are decades away.
 
@@ -8,7 +9,6 @@ mod cancelling;
 
 use super::{
     execution::Execution,
-    intent,
     interface::{Needs, Oracle},
     meta::{OracleMeta, oracle_meta},
     traits::Traits,
@@ -19,12 +19,12 @@ use crate::{
     judge::{
         Judgement, arithmetic,
         attacker::{self, StrangerPower, Strangers},
-        caveats, holders, operands,
+        caveats, holders,
     },
     proof::{
-        Arrival, Assumption, Cause,
+        Cause,
         Checked::{NotApplicable, Violated},
-        Difference, Grounds, Place, Proof, Violation,
+        Difference, Grounds, Place, Proof, Reason, Violation,
     },
 };
 use alloy_primitives::U256;
@@ -122,23 +122,19 @@ fn prove_harm(difference: Difference, violation: &Violation, lab: &mut Lab<'_>) 
         return None;
     }
     if power == StrangerPower::None || caveats::needs_privileged_signature(lab) {
-        lab.assume(Assumption::PrivilegedTrigger);
+        lab.assume(Reason::PrivilegedAccount.as_in("only a privileged account can trigger it"));
     } else if violation.cause == PRIVILEGED {
         // The search may never repeat these arguments with another sender.
         let attack = lab.scenario_of(attack)?;
         lab.referral = lab.shows(&attack, &[], &unprivileged).then_some((unprivileged, attack.calls));
         return None;
     } else if !arithmetic::survives_capping(lab, MAX_BITS, attack, violation) {
-        lab.assume(Assumption::PrivilegedAmount(format!("2^{MAX_BITS}")));
-    } else if operands::is_set_by_owner(lab, &difference.wrap.operands) {
-        lab.assume(Assumption::PrivilegedSetting);
+        lab.assume(
+            Reason::PrivilegedAccount.as_in(format!("it needs an amount above 2^{MAX_BITS} from a privileged account")),
+        );
     }
-    let intent = intent::wrapping(&lab.harness().build, violation.place, &difference.wrap);
-    let is_only_output = matches!(difference.arrival, Arrival::Logged | Arrival::Passed);
-    // A truncation may extract a flag or a packed field on purpose.
-    let is_minor = is_only_output || difference.wrap.kind == OperationKind::Narrow;
-    let proof = lab.conclude(Grounds::Wraps(Box::new(difference))).assuming(intent);
-    Some(proof.assuming(is_minor.then_some(Assumption::MinorOverflow)))
+    let shows_harm = difference.changes_balances;
+    Some(lab.conclude(Grounds::Wraps(Box::new(difference))).with_harm(shows_harm))
 }
 
 fn cause(kind: OperationKind) -> Cause {

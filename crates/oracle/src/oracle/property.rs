@@ -13,7 +13,7 @@ use super::{
 use crate::{
     attack::{Lab, flatten},
     judge::{Judgement, checks, forge_version},
-    proof::{Assumption, Cause, Checked::Violated, Expected, Grounds, Place, PlaceKind, Proof, Violation},
+    proof::{Cause, Checked::Violated, Expected, Grounds, Place, PlaceKind, Proof, Reason, Violation},
 };
 use bellwether_evm::evm::{
     Call, CallTarget, Outcome, Status, TestResult,
@@ -90,7 +90,7 @@ impl Oracle for PropertyHolds {
         let (kind, ended) = checks::last_outcome(lab, violation)?;
         let compared = stated::stated_comparison(lab, &ended);
         if violation.cause == Cause::Other(IGNORED) {
-            lab.assume(Assumption::IgnoredByForge);
+            lab.assume(Reason::ForgeVersion.as_in("an assertion fails, but forge ignores those of this ds-test; update it, or set `legacy_assertions = true` in foundry.toml"));
         } else {
             forge_version::triage(lab, violation, Some(&ended.status));
         }

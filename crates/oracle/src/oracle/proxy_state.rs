@@ -18,7 +18,7 @@ use crate::{
         unset::effect,
         upgrade::{Excuse, Loss, Timelines, lost_result},
     },
-    proof::{Assumption, Cause, Checked::Violated, Grounds, Place, PlaceKind, ProxyFault, Violation},
+    proof::{Assumption, Cause, Checked::Violated, Grounds, Place, PlaceKind, ProxyFault, Reason, Violation},
 };
 use bellwether_evm::evm::Status;
 use bellwether_source::compile::{Build, ContractId, Span};
@@ -168,7 +168,7 @@ fn unset(violation: &Violation, lab: &mut Lab<'_>) -> Option<(ProxyFault, &'stat
         Some((index, variable, effect))
     })?;
     if let Some(setter) = &variable.setter {
-        lab.assume(Assumption::UpgradeMaySet(setter.clone()));
+        lab.assume(Assumption::upgrade_may_call(setter));
     }
     let remedy = match variable.cause {
         UnsetCause::InitialValue | UnsetCause::Constructor => {
@@ -190,9 +190,12 @@ fn lost(violation: &Violation, lab: &mut Lab<'_>) -> Option<(ProxyFault, &'stati
     }
     if let Some(excuse) = excuse {
         lab.assume(match excuse {
-            Excuse::Repair(function) => Assumption::UpgradeMayRestore(function),
-            Excuse::Assigned => Assumption::AssignedByMigration,
-            Excuse::GuessedArguments(function) => Assumption::LostByGuessedMigration(function),
+            Excuse::Repair(function) => Assumption::upgrade_may_call(&function),
+            Excuse::Assigned => {
+                Reason::UpgradeMayRepair.as_in("the migration assigns the variable, and only a getter shows that")
+            }
+            Excuse::GuessedArguments(function) => Reason::UpgradeMayRepair
+                .as_in(format!("the arguments of `{function}` are guessed, so add that call to `[world]`")),
         });
     }
     let function = function_place(harness, last.call);
@@ -234,7 +237,10 @@ fn open(lab: &mut Lab<'_>) -> Option<(ProxyFault, &'static str)> {
         ScriptedCall::Atomic => return None,
         ScriptedCall::Separate(script) => Some(script),
         ScriptedCall::Unknown => {
-            lab.assume(Assumption::UnscriptedUpgrade);
+            lab.assume(
+                Reason::UpgradeMayRepair
+                    .as_in("no script shows whether the upgrade makes the call in the same transaction, which is safe"),
+            );
             None
         }
     };

@@ -1,6 +1,6 @@
 //! `reentrancy`: a callee re-enters while the contract's state is stale (SWC-107). Triage runs the same calls one after
-//! the other, which must leave the attacker with less ether or a smaller internal balance. Without a gain, read-only
-//! reentrancy is a warning, and a storage value that no sequential order produces is information.
+//! the other, which must leave the attacker with less ether or a smaller internal balance. Read-only reentrancy, and a
+//! storage value that no sequential order produces, are patterns without harm.
 
 use super::{
     call_sites,
@@ -17,7 +17,7 @@ use crate::{
         gain::reentry::{self, Reentry},
         stale,
     },
-    proof::{Assumption, Cause, Grounds, OutOfOrder, Violation},
+    proof::{Cause, Grounds, OutOfOrder, Reason, Violation},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::{CallNode, FailureKind, Instruments, Status};
@@ -105,11 +105,12 @@ impl Oracle for Reentrancy {
     fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
         Some(match violation.cause {
             Cause::Other(OUT_OF_ORDER) => stale::stale_state(lab, violation).map_violation(|(found, attack)| {
-                let assumption = match found {
-                    OutOfOrder::Told { .. } => Assumption::StaleView,
-                    OutOfOrder::Left { .. } => Assumption::StaleWrite,
-                };
-                lab.conclude(Grounds::OutOfOrder(Box::new(found))).assuming(assumption).shown_by(attack)
+                // Any function that calls out before it counts ends in another state, so that alone is no pattern.
+                let assumption = matches!(found, OutOfOrder::Left { .. }).then(|| Reason::IntendedEffect.implied());
+                lab.conclude(Grounds::OutOfOrder(Box::new(found)))
+                    .with_harm(false)
+                    .assuming(assumption)
+                    .shown_by(attack)
             }),
             // The gain may be an internal balance instead of ether.
             Cause::Other(HOOKED | CREDITED) => reentry::any_gain(lab, violation)

@@ -12,7 +12,7 @@ use super::{
 use crate::{
     attack::Lab,
     judge::{Judgement, reverts},
-    proof::{Assumption, Grounds, Violation},
+    proof::{Grounds, Violation},
 };
 use bellwether_evm::evm::{FailureKind, Instruments, Status};
 
@@ -42,9 +42,6 @@ impl Oracle for Requirement {
     }
 
     fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
-        Some(
-            reverts::judge(lab, violation)
-                .map_violation(|()| lab.conclude(Grounds::AlwaysRefused).assuming(Assumption::AlwaysReverts)),
-        )
+        Some(reverts::judge(lab, violation).map_violation(|()| lab.conclude(Grounds::AlwaysRefused)))
     }
 }

@@ -15,7 +15,7 @@ use crate::{
         Judgement,
         attacker::{self, StrangerPower, Strangers},
     },
-    proof::{Assumption, Checked::Violated, Grounds, Violation},
+    proof::{Checked::Violated, Grounds, Reason, Violation},
 };
 use bellwether_evm::evm::{FailureKind, Instruments};
 
@@ -52,9 +52,8 @@ impl Oracle for SelfDestruct {
             StrangerPower::None => return None,
             StrangerPower::Reach => {
                 if attacker::needs_release(lab, &attack, violation) {
-                    lab.assume(Assumption::PrivilegedRelease);
+                    lab.assume(Reason::PrivilegedAccount.as_in("a privileged call must allow it first"));
                 }
-                lab.assume(Assumption::FixedBeneficiary);
                 "Any unprivileged account can do this, but cannot choose the recipient of the ether."
             }
             StrangerPower::Choose => "Any unprivileged account can do this and choose the recipient of the ether.",

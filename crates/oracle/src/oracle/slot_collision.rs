@@ -18,7 +18,7 @@ use super::{
 use crate::{
     attack::Lab,
     judge::Judgement,
-    proof::{Assumption, Cause, Checked::Violated, Grounds, Overwriting, Place, PlaceKind, Proof, Violation},
+    proof::{Cause, Checked::Violated, Grounds, Overwriting, Place, PlaceKind, Proof, Reason, Violation},
 };
 use alloy_primitives::Address;
 use bellwether_evm::{
@@ -104,7 +104,7 @@ impl Oracle for SlotCollision {
             preimages: shown.preimages,
         };
         let proof = Proof::of(Grounds::Overwrites(Box::new(overwriting)));
-        Some(Violated(proof.assuming((!is_named).then_some(Assumption::LiteralSlot))))
+        Some(Violated(proof.assuming((!is_named).then(|| Reason::UnprovedCorruption.implied()))))
     }
 }
 

@@ -21,7 +21,7 @@ use crate::{
     proof::{
         Assumption, Cause,
         Checked::{Held, NotApplicable, Violated},
-        Proof, Violation,
+        Proof, Reason, Violation,
     },
 };
 use alloy_primitives::{Address, U256};
@@ -74,6 +74,7 @@ impl Oracle for TokenStandard {
         let last = lab.without_answers()?;
         let (table, scenario) = (&lab.harness.calls, lab.scenario()?);
         let rules = Vec::from_iter(rules_of(table, last.calls[0].call));
+        let mut pattern = None;
         let conformance = first_violation(variants(lab, &rules, &last)?, |calls| {
             judged(lab, |lab| {
                 let run = lab.runner.run(&lab.vary(&last, &[Replace(0, calls.clone())]))?;
@@ -91,37 +92,45 @@ impl Oracle for TokenStandard {
                 }
                 let digest = lab.runner.last_digest();
                 let mut has_held = false;
-                let broken = rules.iter().find_map(|it| {
-                    let mut conformance = Conformance::new(&mut lab.runner, *it, run.last(), digest);
-                    let broken = conformance.broken();
+                let mut broken = Vec::new();
+                for of_function in &rules {
+                    let mut conformance = Conformance::new(&mut lab.runner, *of_function, run.last(), digest);
+                    broken.extend(conformance.broken());
                     has_held |= conformance.has_held;
-                    broken
-                });
+                }
+                let broken = broken.into_iter().min_by_key(|(rule, ..)| !rule.shows_harm);
                 let Some((rule, law, breach)) = broken else { return has_held.then_some(Held(())) };
                 if is_less_than_a_share(lab, &run) || books_running_charge(lab, &run) {
                     return None;
                 }
-                if law.demands_success() || matches!(law.effect(), Some((Effect::Answer(_), _))) {
-                    lab.assume(Assumption::RevertingSetup);
+                let may_be_world = law.demands_success() || matches!(law.effect(), Some((Effect::Answer(_), _)));
+                let scenario = lab.vary(&scenario, &[Replace(scenario.last(), calls)]);
+                let mut proof = Proof::new(scenario, law, &rule.title, breach, &rule.harm).with_harm(rule.shows_harm);
+                if may_be_world {
+                    proof.assume(
+                        Reason::OtherDeployment
+                            .as_in("a dependency or a setting of the generated world may cause the revert"),
+                    );
                 }
                 if leaves_balances_to_mock(lab, &run) {
-                    lab.assume(Assumption::MockBalances);
+                    proof.assume(Assumption::made_up("a mock to change the balances"));
                 }
-                if rule.is_minor {
-                    lab.assume(Assumption::NoTokensAtRisk);
+                if proof.is_only_pattern {
+                    // Another variant may show harm.
+                    pattern.get_or_insert(proof);
+                    return None;
                 }
-                let (title, harm) = (&rule.title, &rule.harm);
-                let scenario = lab.vary(&scenario, &[Replace(scenario.last(), calls)]);
-                Some(Violated(Proof::new(scenario, law, title, breach, harm)))
+                Some(Violated(proof))
             })
         });
+        let conformance = conformance.or_try(|| pattern.map_or(NotApplicable, Violated));
         let is_action = table.function(last.calls[0].call).can_change_state();
         let judgement = conformance.or_try_if(is_action && names_function(&rules), || {
             let Some(run) = lab.runner.run(&last) else { return NotApplicable };
             match first_violation([bypassed_lock, idle_pause], |judge| judge(lab, &run)) {
                 // Only a rule of the standard is evidence that the standard holds.
                 Held(()) => NotApplicable,
-                other => other,
+                other => other.map_violation(|proof| proof.with_harm(false)),
             }
         });
         let judgement = match judgement {

@@ -57,6 +57,11 @@ impl Traits {
         self.is_unauthorised || self.is_sampled
     }
 
+    /// Whether its findings are overflows or the compiler's checks, and no check that the user wrote.
+    pub fn is_arithmetic(&self) -> bool {
+        self.holds_for_any_caller && self.user_check.is_none()
+    }
+
     /// Whether a finding also fails the test under forge.
     pub fn fails_tests(&self) -> bool {
         matches!(self.user_check, Some(UserCheck::Assertion | UserCheck::Test))

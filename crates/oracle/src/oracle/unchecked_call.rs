@@ -12,7 +12,7 @@ use super::{
 use crate::{
     attack::Lab,
     judge::{Judgement, callee},
-    proof::{Assumption, Grounds, Violation},
+    proof::{Grounds, Violation},
 };
 use bellwether_evm::evm::{FailureKind, Instruments, Status};
 use bellwether_world::world::attacker;
@@ -65,9 +65,6 @@ impl Oracle for UncheckedCall {
 
     fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
         let grounds = Grounds::Always("Check the call's return value.");
-        Some(
-            callee::ignores_recipient(lab, violation)
-                .map_violation(|attack| lab.conclude(grounds).assuming(Assumption::IgnoredFailure).shown_by(attack)),
-        )
+        Some(callee::ignores_recipient(lab, violation).map_violation(|attack| lab.conclude(grounds).shown_by(attack)))
     }
 }

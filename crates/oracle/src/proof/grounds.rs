@@ -171,6 +171,8 @@ pub struct Difference {
     pub wrap: Wrap,
     /// The effect of the wrapped result.
     pub arrival: Arrival,
+    /// Whether accounts gain or lose tokens of the called contract by it.
+    pub changes_balances: bool,
     /// The hashes that the call computes.
     pub preimages: Vec<Preimage>,
 }

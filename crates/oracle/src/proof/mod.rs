@@ -19,7 +19,7 @@ mod violation;
 
 pub use self::{
     annotation::BrokenAnnotation,
-    assumption::{Assumption, Row, Scope},
+    assumption::{Assumption, Reason, Scope},
     checked::{Checked, Skip, SkipKind},
     counterfactual::Counterfactual,
     culprit::Culprit,

@@ -2,7 +2,7 @@
 
 use super::{
     annotation::BrokenAnnotation,
-    assumption::{Assumption, Scope},
+    assumption::{Assumption, Reason, Scope},
     counterfactual::Counterfactual,
     culprit::Culprit,
     flipped_steps::FlippedSteps,
@@ -25,6 +25,8 @@ pub struct Proof {
     pub grounds: Grounds,
     /// What it does not show. Each assumption caps the level.
     pub assumptions: Vec<Assumption>,
+    /// Whether it shows a pattern without harm, although its oracle can show harm. That is information by default.
+    pub is_only_pattern: bool,
     /// The transactions, if the oracle chose them. `None` keeps the candidate's sequence.
     pub attack: Option<Vec<Transaction>>,
     /// The experiment that proved the finding.
@@ -75,7 +77,6 @@ impl Proof {
             blame: Some(Blame { title, loss, from: scenario.last(), fault: scenario.last() }),
             attack: Some(scenario.calls),
             law: Some(law),
-            assumptions: vec![Assumption::UnintendedEffect],
             ..Self::of(Grounds::Always(remedy))
         }
     }
@@ -93,6 +94,11 @@ impl Proof {
     /// Replaces the candidate's transactions.
     pub(crate) fn shown_by(self, attack: Vec<Transaction>) -> Self {
         Self { attack: Some(attack), ..self }
+    }
+
+    /// Marks it as a pattern, unless its calls show harm.
+    pub(crate) fn with_harm(self, shows_harm: bool) -> Self {
+        Self { is_only_pattern: !shows_harm, ..self }
     }
 
     pub fn assume(&mut self, assumption: Assumption) {
@@ -122,12 +128,17 @@ impl Proof {
 
     /// Whether another sequence may prove a higher level.
     pub fn has_caveats(&self) -> bool {
-        self.assumptions.iter().any(Assumption::is_caveat)
+        self.is_only_pattern || self.assumptions.iter().any(Assumption::is_caveat)
+    }
+
+    /// Whether one of its assumptions has this reason.
+    pub fn assumes(&self, reason: Reason) -> bool {
+        self.assumptions.iter().any(|assumption| assumption.reason == reason)
     }
 
     /// What it needs of its world.
     pub fn world_assumptions(&self) -> impl DoubleEndedIterator<Item = &Assumption> {
-        self.assumptions.iter().filter(|assumption| assumption.scope() == Scope::World)
+        self.assumptions.iter().filter(|assumption| assumption.reason.scope() == Scope::World)
     }
 
     /// Whether it needs another world than the planned one.
@@ -137,9 +148,7 @@ impl Proof {
 
     /// Why the test may pass under forge all the same.
     pub fn undecided(&self) -> Option<&Assumption> {
-        self.assumptions.iter().find(|it| {
-            matches!(it, Assumption::GuessedIsolation | Assumption::InternalRevert | Assumption::IgnoredByForge)
-        })
+        self.assumptions.iter().find(|assumption| assumption.reason == Reason::ForgeVersion)
     }
 
     pub fn annotation(&self) -> Option<&BrokenAnnotation> {

@@ -31,6 +31,8 @@ pub struct Config {
     pub oracles: BTreeMap<String, Level>,
     /// `levels`: severity overrides by location; the last match wins. See `Config::level_at`.
     pub levels: Option<Vec<LevelRule>>,
+    /// Whether a pattern without harm is a warning by default. It is no setting: `check` uses it to judge an edit.
+    pub fails_on_patterns: bool,
     /// `ignore`: suppressions of intended findings.
     pub ignore: Option<Vec<IgnoreRule>>,
     /// `exclude`: glob patterns from the project's root.
@@ -76,14 +78,26 @@ pub struct Config {
 impl Config {
     /// An oracle's configured or default level; [`Level::Off`] for an unknown oracle.
     pub fn level(&self, oracle: &str) -> Level {
-        let default = || OracleSetting::of(oracle).map_or(Level::Off, |setting| setting.level);
-        self.oracles.get(oracle).copied().unwrap_or_else(default)
+        self.oracles.get(oracle).copied().unwrap_or_else(|| self.default_level(oracle, false))
     }
 
     /// An oracle's level at a location: the last matching entry of `levels`, or else the project-wide level.
     pub fn level_at(&self, oracle: &str, place: &PlaceNames<'_>) -> Level {
+        self.level_of_finding(oracle, place, false)
+    }
+
+    /// Like `level_at`, for a finding that may show only a pattern. A configured level applies to that too.
+    pub fn level_of_finding(&self, oracle: &str, place: &PlaceNames<'_>, is_only_pattern: bool) -> Level {
         let sets = |rule: &LevelRule| rule.oracles.get(oracle).copied().filter(|_| rule.place.fits(place));
-        self.levels.iter().flatten().rev().find_map(sets).unwrap_or_else(|| self.level(oracle))
+        let configured =
+            self.levels.iter().flatten().rev().find_map(sets).or_else(|| self.oracles.get(oracle).copied());
+        configured.unwrap_or_else(|| self.default_level(oracle, is_only_pattern))
+    }
+
+    fn default_level(&self, oracle: &str, is_only_pattern: bool) -> Level {
+        let usual = OracleSetting::of(oracle).map_or(Level::Off, |setting| setting.level);
+        let level = if is_only_pattern { usual.max(Level::Information) } else { usual };
+        if level == Level::Information && self.fails_on_patterns { Level::Warning } else { level }
     }
 
     /// Whether an oracle is switched on anywhere.
@@ -108,6 +122,7 @@ impl Config {
             memory: stronger.memory.or(self.memory),
             oracles,
             levels: stronger.levels.or(self.levels),
+            fails_on_patterns: stronger.fails_on_patterns || self.fails_on_patterns,
             ignore: stronger.ignore.or(self.ignore),
             exclude: stronger.exclude.or(self.exclude),
             include: stronger.include.or(self.include),

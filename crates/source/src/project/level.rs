@@ -5,11 +5,11 @@ use super::names::names;
 names! {
     /// The severity of a finding, from most to least severe. `Off` disables the oracle.
     pub enum Level {
-        /// A bug.
+        /// A check that the author wrote is broken, or storage is corrupted.
         Error = "error",
-        /// Very likely a bug. Like `Error`, it makes `bellwether fuzz` exit with 1.
+        /// A replay shows harm. Like `Error`, it makes `bellwether fuzz` exit with 1.
         Warning = "warning",
-        /// Worth knowing.
+        /// A pattern without shown harm.
         Information = "information",
         /// Shown discreetly.
         Hint = "hint",

@@ -63,33 +63,33 @@ macro_rules! oracles {
 const ORACLES: &[OracleSetting] = oracles! {
     "assertion", "110", Error,
         "An `assert` fails, or a test library signals a failure";
-    "compiler-check", "110", Warning,
+    "compiler-check", "110", Information,
         "Division by zero, an index out of bounds, a bad enum value, `pop` on an empty array, a call of a null function";
     "checked-arithmetic", "101", Off,
         "Checked arithmetic overflows and reverts (Panic 0x11); off by default, since many contracts rely on it as a guard";
     "arbitrary-write", "124", Error,
         "A caller can write to any storage slot";
-    "arbitrary-jump", "127", Error,
+    "arbitrary-jump", "127", Warning,
         "An unprivileged account can redirect a function pointer to an arbitrary jump destination";
-    "delegatecall", "112", Error,
+    "delegatecall", "112", Warning,
         "Anyone can choose the code that a `delegatecall` runs on the contract's storage";
-    "self-destruct", "106", Error,
+    "self-destruct", "106", Warning,
         "Anyone can make the contract destroy itself";
-    "reentrancy", "107", Error,
+    "reentrancy", "107", Warning,
         "A callee can re-enter its caller before state is updated, and profit from it";
-    "ether-theft", "105", Error,
+    "ether-theft", "105", Warning,
         "An unprivileged account can take ether or tokens that it did not deposit";
-    "unchecked-call", "104", Warning,
+    "unchecked-call", "104", Information,
         "The return value of `send` or of a low-level call is ignored";
-    "exception-disorder", "104", Warning,
+    "exception-disorder", "104", Information,
         "A called contract reverts, and the caller continues as if it had succeeded";
-    "requirement", "123", Warning,
+    "requirement", "123", Information,
         "A call from one contract of the project to another always reverts";
     "frozen-ether", "132", Information,
         "A contract accepts ether but has no way to send it";
-    "timestamp", "116", Warning,
+    "timestamp", "116", Information,
         "The recipient of a payout depends on the exact `block.timestamp`";
-    "block-number", "120", Warning,
+    "block-number", "120", Information,
         "The recipient of a payout depends on predictable block values, such as `block.number` or `blockhash`";
     "layout-collision", "124", Error,
         "An implementation writes to a slot that its proxy uses for another variable";
@@ -99,11 +99,11 @@ const ORACLES: &[OracleSetting] = oracles! {
         "A write to an explicit storage slot overwrites another variable";
     "uninitialized-storage", "109", Error,
         "A write through an uninitialised storage pointer overwrites a state variable";
-    "overflow", "101", Error,
+    "overflow", "101", Warning,
         "Unchecked arithmetic overflows, or a conversion truncates, and the result is used";
     "property", "110", Error,
         "A property that you wrote does not hold: an invariant, a fuzz test, or a function `echidna_…`, `property_…`";
-    "access-control", "100", Error,
+    "access-control", "100", Warning,
         "An unprivileged account can take a role, upgrade the contract or spend another account's tokens";
     "token-standard", "123", Warning,
         "A token or vault breaks a rule of ERC-20, ERC-721, ERC-1155, ERC-2612 or ERC-4626";

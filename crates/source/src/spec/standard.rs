@@ -51,8 +51,8 @@ pub struct Rule {
     pub demand: Demand,
     /// What the standard demands in full, where `demand` allows more to avoid false alarms. A regression test asserts this.
     pub in_full: Option<Expression>,
-    /// Whether a violation is reported only at the `information` level.
-    pub is_minor: bool,
+    /// Whether a violation gives or costs an account tokens, or the right to them. The other rules are conventions.
+    pub shows_harm: bool,
 }
 
 #[derive(Debug)]
@@ -114,12 +114,14 @@ impl FunctionRules {
                 (_, Ok(text)) => Demand::Hook(resolved(&defined, &parse_expression(text)?)),
                 _ => Demand::IfSucceeds(resolved(&defined, &parse_condition(text("prop")?)?)),
             };
-            let is_minor = text("level").is_ok_and(|it| it == "information");
+            let shows_harm = text("level").is_ok_and(|it| it == "warning");
             let in_full = text("in_full").ok().map(parse_expression).transpose()?.map(|it| resolved(&defined, &it));
-            Ok(Rule { title: text("msg")?.to_owned(), harm: text("harm")?.to_owned(), demand, in_full, is_minor })
+            Ok(Rule { title: text("msg")?.to_owned(), harm: text("harm")?.to_owned(), demand, in_full, shows_harm })
         };
         let properties = group.get("properties").map_or(&[][..], DocumentNode::items);
-        let rules = properties.iter().map(rule).collect::<Result<_, String>>()?;
+        let mut rules = properties.iter().map(rule).collect::<Result<Vec<_>, String>>()?;
+        // The first broken rule is reported.
+        rules.sort_by_key(|rule| !rule.shows_harm);
         let tries = texts(group, "try").map(|text| Ok(resolved(&defined, &parse_expression(text)?)));
         Ok(Self { signature: function.signature(), tries: tries.collect::<Result<_, String>>()?, parameters, rules })
     }

@@ -122,8 +122,17 @@ impl Stage for FirstRuns {
     }
 }
 
-/// Runs a test on a batch of fast inputs, once it has had its first runs and fixture values in full. `None` for a test that needs
-/// full runs, such as one whose assumptions have to be solved.
+/// Whether a test has had its first runs and fixture values in full, and needs no more full runs. A test needs them if its
+/// assumptions have to be solved, under a gas cap, and with calls between `setUp()` and itself.
+fn may_run_fast(cx: &Context, inputs: &Inputs) -> bool {
+    let (calls, test) = (&cx.session.harness.calls, inputs.test);
+    let has_had_rows = (inputs.accepted + inputs.rejected) as usize >= calls.fixture_rows(test);
+    let is_easy = inputs.accepted >= RUNS.max(inputs.rejected) && !calls.is_symbolic_test(test);
+    let is_capped = inputs.capped > 0 || cx.runner.cost.cap(test).is_some();
+    has_had_rows && is_easy && !is_capped && !calls.has_prelude(test) && cx.uses("fast-inputs")
+}
+
+/// Runs a test on a batch of fast inputs. `None` for a test that needs full runs.
 fn run_fast(
     cx: &mut Context,
     executor: &mut Executor,
@@ -131,10 +140,7 @@ fn run_fast(
     mut inputs: Inputs,
     budget: &mut TransactionBudget<'_>,
 ) -> Option<Inputs> {
-    let calls = &cx.session.harness.calls;
-    let has_had_rows = (inputs.accepted + inputs.rejected) as usize >= calls.fixture_rows(inputs.test);
-    let is_easy = inputs.accepted >= RUNS.max(inputs.rejected) && inputs.capped == 0;
-    if !has_had_rows || !is_easy || calls.is_symbolic_test(inputs.test) || !cx.uses("fast-inputs") {
+    if !may_run_fast(cx, &inputs) {
         return None;
     }
     let batch = fast.run(cx, executor, inputs.test, budget)?;

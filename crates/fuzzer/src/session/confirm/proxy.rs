@@ -5,7 +5,7 @@ use crate::session::{model::Session, triage::Triage};
 use bellwether_finding::{Confirmed, Discovery, describe};
 use bellwether_oracle::{
     oracle::{self, OracleSet, traits},
-    proof::Assumption,
+    proof::{Assumption, Reason},
 };
 use bellwether_source::project::Config;
 use bellwether_upgrade::LayoutChecks;
@@ -32,7 +32,7 @@ impl Triage<'_> {
         let inferred = inferred.filter(|session| Arc::ptr_eq(&session.harness.build, &self.session.harness.build));
         let is_known = inferred.is_some_and(|session| session.findings.reports(&violation, confirmed.level()));
         let level = self.session.level(&violation).max(confirmed.level());
-        if is_known || !level.is_serious() {
+        if is_known || !confirmed.level().is_serious() {
             return true;
         }
         let mut oracles =
@@ -52,6 +52,10 @@ impl Triage<'_> {
         if harness.proxied().is_some() || harness.has_fixed_setup() {
             return None;
         }
-        LayoutChecks::initializing_predecessor(&harness.build, harness.contract, config).map(Assumption::BareSuccessor)
+        let predecessor = LayoutChecks::initializing_predecessor(&harness.build, harness.contract, config)?;
+        Some(
+            Reason::OutsideProduction
+                .as_in(format!("this version has no initializer, so it is judged after an upgrade from {predecessor}")),
+        )
     }
 }

@@ -5,12 +5,14 @@ use crate::session::sessions::is_product;
 use bellwether_finding::Confirmed;
 use bellwether_oracle::{
     oracle::{self, UserCheck},
-    proof::Assumption,
+    proof::{Assumption, Reason},
 };
 use bellwether_source::{
     compile::{Build, ContractId, SourceId, SourceRange},
     project::Products,
 };
+
+const REMEDY: &str = "add its file to `include` if it is production code";
 
 /// What a failure in support code assumes, if the project has production contracts. The same applies to production code that
 /// only such a contract exposes, since the inheriting contract is responsible for its preconditions.
@@ -24,16 +26,25 @@ pub(super) fn assumption(confirmed: &Confirmed, products: &Products) -> Option<A
     if let Some(mark) = support.of_contract(confirmed.harness.contract)
         && test_heir::needs_mock(confirmed, products)
     {
-        return Some(Assumption::ShownBySupportCode(mark.to_owned()));
+        return Some(only_shown_by(mark));
     }
     let around_failure = support.of(place.source, place.names(build).contract);
     if keeps_level(confirmed, around_failure.is_some()) || !has_production_contract(build, products) {
         return None;
     }
     if let Some(mark) = around_failure {
-        return Some(Assumption::InSupportCode(mark.to_owned()));
+        return Some(
+            Reason::OutsideProduction
+                .as_in(format!("`{mark}` says that this is a test, a mock or an example; {REMEDY}")),
+        );
     }
-    shown_by(confirmed, &support).or_else(|| paid_by_support(confirmed, products)).map(Assumption::ShownBySupportCode)
+    shown_by(confirmed, &support).or_else(|| paid_by_support(confirmed, products)).map(|mark| only_shown_by(&mark))
+}
+
+fn only_shown_by(mark: &str) -> Assumption {
+    Reason::OutsideProduction.as_in(format!(
+        "it is shown only by calling functions of a test, a mock or an example, as `{mark}` says; {REMEDY}"
+    ))
 }
 
 /// Recognises support code for one finding.

@@ -13,7 +13,7 @@ use crate::{
     experiment::{Asset, Law, Run, Scenario, Term},
     funds::{amounts::is_round, history::History},
     judge::judgement::{Judgement, judged},
-    proof::{Assumption, Checked::Violated, Proof},
+    proof::{Assumption, Checked::Violated, Proof, Reason},
 };
 use alloy_primitives::{Address, U256};
 
@@ -51,7 +51,11 @@ fn judge_as_planned(
 /// The assumption that the numbers of the run's first setting are realistic, if it has one.
 fn fuzzed_setting(lab: &mut Lab<'_>, run: &Run) -> Option<Assumption> {
     let setting = run.records.iter().find(|record| record.succeeded() && lab.is_setting(record))?;
-    Some(Assumption::FuzzedSetting(lab.harness.calls.function(setting.transaction.call).name.clone()))
+    let function = &lab.harness.calls.function(setting.transaction.call).name;
+    Some(
+        Reason::PrivilegedAccount
+            .as_in(format!("it needs numbers that the fuzzer made up for the owner's `{function}`")),
+    )
 }
 
 /// Whether some accounts end one history with more of another asset than they end the fair one with. Shares do not count.

@@ -16,7 +16,7 @@ use crate::{
         history::{History, Step},
     },
     judge::{judgement::Judgement, privilege::asks_mock_authority},
-    proof::{Assumption, Proof},
+    proof::{Proof, Reason},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_world::{
@@ -255,10 +255,9 @@ impl Shortfall<'_> {
         );
         let law = pays_in_full(lab, run, self.asset, self.due - self.paid)?;
         let may_be_forfeit = !(is_unprovoked && is_principal || is_empty_payment(lab, history, suspect));
-        Some(
-            Proof::new(scenario.clone(), law, title, sentence, remedy)
-                .assuming(may_be_forfeit.then_some(Assumption::Forfeit)),
-        )
+        Some(Proof::new(scenario.clone(), law, title, sentence, remedy).assuming(may_be_forfeit.then(|| {
+            Reason::IntendedEffect.as_in("the call may be meant to end the holder's claim, as an expiry does")
+        })))
     }
 
     /// Whether the harm needs a free call of the holder that its exit does not need, such as an opt-in.

@@ -13,7 +13,7 @@ use crate::{
         Observable, Relation, Run, Runner, Scenario, Transfer, magnitude,
     },
     judge::judgement::{Judgement, judged},
-    proof::{Assumption, Counterfactual, Violation},
+    proof::{Counterfactual, Reason, Violation},
 };
 use alloy_primitives::{Address, Bytes, U256};
 use bellwether_evm::evm::{
@@ -70,7 +70,10 @@ pub fn any_gain(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Vec<Trans
             is_cashed.then_some((proof, attack.calls))
         });
         if cashed.is_none() && uncashed.is_some() {
-            lab.assume(Assumption::UncashedGain);
+            lab.assume(
+                Reason::IntendedEffect
+                    .as_in("no call turns the larger number into an asset, so it may be a debt or a count"),
+            );
         }
         let (proof, attack) = cashed.or(uncashed)?;
         lab.record(proof);
@@ -81,7 +84,10 @@ pub fn any_gain(lab: &mut Lab<'_>, violation: &Violation) -> Judgement<Vec<Trans
 
 fn lower_if_victim_chose_attacker(lab: &mut Lab<'_>, attack: &[Transaction]) {
     if victim_chose_attacker(lab, attack) == Some(true) {
-        lab.assume(Assumption::VictimChoseAttacker);
+        lab.assume(
+            Reason::IntendedEffect
+                .as_in("the victim passes the attacker's contract as a dependency, and loses only what it sends"),
+        );
     }
 }
 

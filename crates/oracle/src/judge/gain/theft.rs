@@ -13,7 +13,7 @@ use crate::{
     },
     experiment::{
         Amounts, Asset, Divergence, Experiment,
-        Intervention::{self, Delay, Drop, Repeat, Scale},
+        Intervention::{self, Drop, Repeat, Scale},
         Observable, Override, Record, Relation, Scenario, Select, map_accounts,
     },
     judge::{
@@ -22,12 +22,12 @@ use crate::{
         funds::theft::leaves_depositor_short,
         judgement::{Judgement, first_violation, judged},
     },
-    proof::{Assumption, Counterfactual, Share, Violation},
+    proof::{Counterfactual, Reason, Share, Violation},
 };
 use alloy_primitives::{Address, U256};
 use bellwether_evm::evm::selectors::{APPROVE, TRANSFER};
 use bellwether_world::{
-    input::{EnvStep, FunctionKind, Origin, SetupStep, Transaction},
+    input::{FunctionKind, Origin, SetupStep, Transaction},
     world::{ACTORS, is_actor},
 };
 
@@ -91,13 +91,11 @@ impl Attack {
             return None;
         }
         let share = self.share(lab)?;
-        let at_once = Delay(self.scenario.select(|_, _| true), EnvStep::default());
-        let is_repeatable = matches!(share, Share::EachTime | Share::EachRound);
-        if !is_repeatable && self.payout.gain(lab, &self.scenario, &[at_once]).is_none() {
-            lab.assume(Assumption::TheftAfterWait);
-        }
         if self.takes_overpayment(lab) {
-            lab.assume(Assumption::Overpayment);
+            lab.assume(
+                Reason::IntendedEffect
+                    .as_in("it takes only ether that another call sent and did not use, as a router's refund does"),
+            );
         }
         let richer = lab.vary(&self.scenario, &[Scale(Select::NotSentBy(attacker), Amounts::All, RICHER)]);
         let initializer = caveats::initializer(lab, &self.scenario, violation).filter(|_| {
@@ -310,10 +308,6 @@ impl Attack {
 
     /// Whether a user can withdraw its whole deposit without the attack, and gets less after it.
     fn blocks_exit(&self, lab: &mut Lab<'_>) -> bool {
-        let is_blocked = leaves_depositor_short(lab, &self.gain.run, self.first, self.payout.asset);
-        if is_blocked {
-            lab.assume(Assumption::BoundedTheft);
-        }
-        is_blocked
+        leaves_depositor_short(lab, &self.gain.run, self.first, self.payout.asset)
     }
 }

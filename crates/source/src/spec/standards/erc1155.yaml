@@ -13,9 +13,11 @@ groups:
     properties:
       - msg: transfer debits a wrong amount
         harm: Tokens appear or vanish.
+        level: warning
         prop: "#if_succeeds is_actor(to) ==> balanceOf(from, id) + moved == old(balanceOf(from, id));"
       - msg: transfer credits a wrong amount
         harm: Tokens appear or vanish.
+        level: warning
         prop: "#if_succeeds is_actor(to) ==> balanceOf(to, id) == old(balanceOf(to, id)) + moved;"
       - msg: the `TransferSingle` event has a wrong id or amount
         harm: Wallets and indexers show wrong balances.
@@ -39,9 +41,11 @@ groups:
         prop: "#if_succeeds ids.length == values.length;"
       - msg: transfer debits a wrong amount
         harm: Tokens appear or vanish.
+        level: warning
         prop: "#if_succeeds is_actor(to) ==> forall (uint256 i in ids) balanceOf(from, ids[i]) + moved == old(balanceOf(from, ids[i]));"
       - msg: transfer credits a wrong amount
         harm: Tokens appear or vanish.
+        level: warning
         prop: "#if_succeeds is_actor(to) ==> forall (uint256 i in ids) balanceOf(to, ids[i]) == old(balanceOf(to, ids[i])) + moved;"
       - msg: a safe transfer passes wrong arguments to the recipient
         harm: The recipient credits the wrong account or token.

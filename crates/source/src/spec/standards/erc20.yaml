@@ -25,12 +25,15 @@ groups:
     properties:
       - msg: transfer creates tokens
         harm: Every other holder is diluted.
+        level: warning
         prop: "#if_succeeds moves && settles_nothing ==> conserves;"
       - msg: transfer succeeds without debiting the sender
         harm: A contract that accepts this token credits a payment that it never got.
+        level: warning
         prop: "#if_succeeds moves && visible && settles_nothing ==> balanceOf(from) < old(balanceOf(from));"
       - msg: "`transferFrom` does not spend the allowance"
         harm: The spender can repeat it until the owner has nothing left.
+        level: warning
         prop: >-
           #if_succeeds moves && from != to && from != msg.sender && is_user(msg.sender) && allowed > 0 && allowed < 2 ** 96
           && (visible || balanceOf(from) + value == old(balanceOf(from)))
@@ -38,6 +41,7 @@ groups:
         in_full: allowance(from, msg.sender) + value <= allowed
       - msg: transfer does not credit the recipient
         harm: The tokens are lost.
+        level: warning
         prop: "#if_succeeds moves && visible && emits(Transfer(from, to, value)) ==> balanceOf(to) > old(balanceOf(to));"
       - msg: transfer moves tokens and returns `false`
         harm: The caller takes the payment for a failure, and may pay again.
@@ -84,7 +88,9 @@ groups:
     properties:
       - msg: a burn does not debit its holder in full
         harm: The balances exceed the supply, and the holder can burn the same tokens again.
+        level: warning
         prop: "#if_succeeds burns && totalSupply() + value == old(totalSupply()) ==> balanceOf(from) + value <= old(balanceOf(from)) + 2;"
       - msg: a mint does not credit its recipient
         harm: The recipient loses the tokens, and wallets show a wrong balance.
+        level: warning
         prop: "#if_succeeds mints && totalSupply() == old(totalSupply()) + value ==> balanceOf(to) > old(balanceOf(to));"

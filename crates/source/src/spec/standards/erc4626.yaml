@@ -28,6 +28,7 @@ groups:
         prop: "#if_succeeds ordinary ==> $result >= old(previewDeposit(amount));"
       - msg: vault rounds in the caller's favour
         harm: Each such call takes value from the other shareholders.
+        level: warning
         prop: "#if_succeeds ordinary ==> old(convertToAssets(previewDeposit(amount))) <= amount;"
       - msg: the `Deposit` event has wrong amounts
         harm: Indexers show wrong positions.
@@ -50,6 +51,7 @@ groups:
         prop: "#if_succeeds ordinary ==> $result <= old(previewMint(amount));"
       - msg: vault rounds in the caller's favour
         harm: Each such call takes value from the other shareholders.
+        level: warning
         prop: "#if_succeeds ordinary ==> $result >= 1 && amount <= old(convertToShares(previewMint(amount)));"
       - msg: the `Deposit` event has wrong amounts
         harm: Indexers show wrong positions.
@@ -69,6 +71,7 @@ groups:
         prop: "#if_succeeds ordinary ==> $result <= old(previewWithdraw(amount));"
       - msg: vault rounds in the caller's favour
         harm: Each such call takes value from the other shareholders.
+        level: warning
         prop: "#if_succeeds ordinary ==> $result >= 1 && amount <= old(convertToAssets(previewWithdraw(amount)));"
       - msg: the `Withdraw` event has wrong amounts
         harm: Indexers show wrong positions.
@@ -91,6 +94,7 @@ groups:
         prop: "#if_succeeds ordinary ==> $result >= old(previewRedeem(amount));"
       - msg: vault rounds in the caller's favour
         harm: Each such call takes value from the other shareholders.
+        level: warning
         prop: "#if_succeeds ordinary ==> old(convertToShares(previewRedeem(amount))) <= amount;"
       - msg: the `Withdraw` event has wrong amounts
         harm: Indexers show wrong positions.
@@ -116,6 +120,7 @@ groups:
     properties:
       - msg: vault mints fewer shares than it promises
         harm: The depositor loses the difference.
+        level: warning
         prop: "#if_succeeds ordinary && is_actor(receiver) ==> balanceOf(receiver) >= old(balanceOf(receiver)) + shares;"
       - msg: vault emits no `Deposit` event
         harm: Indexers show wrong positions.
@@ -140,6 +145,7 @@ groups:
     properties:
       - msg: vault pays less than it promises
         harm: The owner loses the difference.
+        level: warning
         prop: >-
           #if_succeeds ordinary && is_actor(receiver) && keeps_some && received > old(received)
           ==> received + 2 >= old(received) + assets;
@@ -148,6 +154,7 @@ groups:
         prop: "#if_succeeds ordinary && is_actor(receiver) ==> emits(Withdraw(msg.sender, receiver, owner));"
       - msg: a withdrawal does not spend the allowance
         harm: The spender can repeat it until the owner has nothing left.
+        level: warning
         prop: >-
           #if_succeeds ordinary && owner != msg.sender && is_user(msg.sender) && allowed > 0 && allowed < 2 ** 96
           && balanceOf(owner) < old(balanceOf(owner)) ==> allowance(owner, msg.sender) < allowed;

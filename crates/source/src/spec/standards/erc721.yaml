@@ -15,18 +15,23 @@ groups:
     properties:
       - msg: transfer accepts a `from` that is not the owner
         harm: The owner loses the token.
+        level: warning
         prop: "#if_succeeds old(ownerOf(id)) == from;"
       - msg: transfer does not change the owner
         harm: The recipient does not get the token.
+        level: warning
         prop: "#if_succeeds moves ==> ownerOf(id) == to;"
       - msg: approval survives a transfer
         harm: The approved account can take the token from its new owner.
+        level: warning
         prop: "#if_succeeds moves ==> getApproved(id) == 0;"
       - msg: transfer does not debit the sender
         harm: Votes and rewards that count tokens go to the wrong account.
+        level: warning
         prop: "#if_succeeds moves ==> balanceOf(from) + 1 == old(balanceOf(from));"
       - msg: transfer does not credit the recipient
         harm: Votes and rewards that count tokens go to the wrong account.
+        level: warning
         prop: "#if_succeeds moves ==> balanceOf(to) == old(balanceOf(to)) + 1;"
       - msg: transfer emits no `Transfer` event
         harm: Wallets and marketplaces show the wrong owner.

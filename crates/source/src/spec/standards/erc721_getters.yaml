@@ -6,7 +6,6 @@ groups:
     properties:
       - msg: "`ownerOf` does not revert for a token without an owner"
         harm: A contract that relies on the revert takes any id for a token.
-        level: information
         prop: "#if_succeeds $result != 0;"
 
   - functions: ["balanceOf(address owner)"]
@@ -14,5 +13,4 @@ groups:
     properties:
       - msg: "`balanceOf` does not revert for the zero address"
         harm: A contract that relies on the revert accepts the zero address as a holder.
-        level: information
         prop: "#if_succeeds owner != 0;"

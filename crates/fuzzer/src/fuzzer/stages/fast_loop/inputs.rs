@@ -27,7 +27,7 @@ pub(in crate::fuzzer::stages) struct Batch {
 }
 
 impl FastInputs {
-    /// `None` for a test that needs full runs: one on a fork, under a gas cap, or with calls between `setUp()` and itself.
+    /// `None` on a fork, and if the budget has no room for a batch.
     pub(in crate::fuzzer::stages) fn run(
         &mut self,
         cx: &mut Context,
@@ -36,9 +36,10 @@ impl FastInputs {
         budget: &mut TransactionBudget<'_>,
     ) -> Option<Batch> {
         let calls = cx.session.harness.calls.clone();
-        if calls.has_prelude(test) || cx.runner.cost.cap(test).is_some() || budget.left() <= u64::from(BATCH) {
+        if budget.left() <= u64::from(BATCH) {
             return None;
         }
+        let kind = calls.property(test);
         cx.runner.in_flight = InFlight::Nothing;
         let mut run = executor.run_fast(&cx.store.roots[0].snapshot, &mut self.features)?;
         let mut batch = Batch::default();
@@ -47,7 +48,7 @@ impl FastInputs {
             calls.draw_fixtures(&mut cx.rng, &mut input);
             calls.restrict(&mut input);
             let (outcome, _) = run_call(cx, &mut run, &input, false, budget);
-            if reaches_new_code(&cx.session, &run) || may_fail(&cx.session.harness, test, run.executor(), &outcome) {
+            if reaches_new_code(&cx.session, &run) || may_fail(&cx.session.harness, kind, run.executor(), &outcome) {
                 batch.eventful = Some(input);
                 break;
             }

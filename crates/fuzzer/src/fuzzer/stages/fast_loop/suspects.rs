@@ -24,7 +24,7 @@ impl Suspects {
         if kind == Some(PropertyKind::Maximised) {
             return self.is_maximum(call, outcome);
         }
-        if !may_fail(harness, call, executor, outcome) {
+        if !may_fail(harness, kind, executor, outcome) {
             return false;
         }
         let count = self.counts.entry(call).or_default();
@@ -39,9 +39,9 @@ impl Suspects {
     }
 }
 
-/// Whether the executor's last call, which was one of this function, looks like a failure.
-pub(super) fn may_fail(harness: &Harness, call: CallId, executor: &Executor, outcome: &Outcome) -> bool {
-    ends_wrongly(harness, harness.calls.property(call), outcome) || fails_assertion(harness, executor)
+/// Whether the executor's last call, which was one of a property of this kind or of a handler, looks like a failure.
+pub(super) fn may_fail(harness: &Harness, kind: Option<PropertyKind>, executor: &Executor, outcome: &Outcome) -> bool {
+    ends_wrongly(harness, kind, outcome) || fails_assertion(harness, executor)
 }
 
 /// Whether the executor's last call has left forge's failure flag set, which would fail all later calls too.
