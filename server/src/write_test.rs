@@ -258,8 +258,10 @@ impl TestWriter {
             ));
         }
         if let Verified::NotRun(why) = verified {
-            (self.say)(&format!("{} was not run: {why}; run `forge test` to see it fail", test.name));
+            let command = project.test_command(&test.name);
+            (self.say)(&format!("{} was not run: {why}; run `{command}` to see it fail", test.name));
         }
+        project.test_runner_note().into_iter().for_each(|note| (self.say)(note));
         Ok(())
     }
 }

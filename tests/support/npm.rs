@@ -6,6 +6,10 @@ use super::{
 };
 use std::{path::PathBuf, process::Command};
 
+/// Hardhat 3 with the plugins of a usual project, separated by spaces.
+pub const HARDHAT_3: &str = "hardhat@3.18.0 viem@2.58.13 @nomicfoundation/hardhat-viem@3.0.9 \
+    @nomicfoundation/hardhat-network-helpers@3.0.11 @nomicfoundation/hardhat-node-test-runner@3.1.0 solc@0.8.37";
+
 /// The folder of a package such as `solady@0.1.26`. Fetched the first time.
 pub fn package(pin: &str) -> PathBuf {
     let at = pin.rfind('@').filter(|at| *at > 0).unwrap();

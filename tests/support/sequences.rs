@@ -49,6 +49,7 @@ pub fn triage(harness: &Arc<Harness>, config: &Config, sequence: &Sequence) -> V
             Discovery::default(),
         )
         .ok()
+        .map(|finding| finding.under(config))
     });
     finding::distinct(&described.map(Arc::new).collect::<Vec<_>>()).into_iter().cloned().collect()
 }

@@ -5,8 +5,8 @@
 //! function take(uint amount) external {
 //! ```
 //!
-//! It names the edited declaration and one change of it. Without that name, it covers each change of the code that follows.
-//! Either form lapses once the baseline has it. This module reads text alone, so it also works without a build.
+//! It names the edited declaration and one change of it, and also covers the hints of that edit. Without that name, it covers each
+//! change of the code that follows. Either form lapses once the baseline has it. This module reads text alone, so it also works without a build.
 
 use bellwether_finding::{BEHAVIOUR, Suppression, suppressions};
 use bellwether_source::compile::{Build, Span};
@@ -37,7 +37,7 @@ pub struct Acceptance {
     /// The text to delete with it; `None` if the comment says more.
     pub removal: Option<Span>,
     /// The name of the declaration that follows it, if one does.
-    declaration: Option<String>,
+    pub declaration: Option<String>,
     /// The lines of the code that it is about.
     lines: RangeInclusive<u32>,
 }
@@ -224,6 +224,11 @@ impl Declaration {
             Self { name, start: start as u32 }
         });
         numbered.collect()
+    }
+
+    /// The text to insert at its start in order to accept all of its changes.
+    pub fn acceptance_of_all(&self, text: &str, reason: &str) -> String {
+        comment_before(text, self.start as usize, &format!("// bellwether-ignore {BEHAVIOUR}: {reason}"))
     }
 
     /// The text to insert at its start in order to accept a change.

@@ -143,6 +143,11 @@ impl EditReport {
         self.changes.iter().map(Arc::as_ref).filter(|change| change.ignored.is_none())
     }
 
+    /// The changes that are warnings.
+    pub fn warnings(&self) -> impl Iterator<Item = &Change> {
+        self.open_changes().filter(|change| change.level == Level::Warning)
+    }
+
     /// Whether the code is new, so that the baseline has nothing to compare it with.
     pub fn is_only_new(&self) -> bool {
         self.is_only_new
@@ -223,6 +228,17 @@ impl Found {
     /// Whether a change breaks a rule that has since been refuted.
     fn is_refuted(&self, change: &Change) -> bool {
         change.rule.as_ref().is_some_and(|rule| self.rules[&change.harness.contract].is_refuted(rule.id))
+    }
+}
+
+/// An edit shows one of its changes at a time, so the acceptance of that one also covers the edit's hints.
+fn accept_other_hints(changes: &mut [Arc<Change>]) {
+    let accepted = changes.iter().filter_map(|change| Some((*change.edits.first()?, change.ignored.clone()?)));
+    let reasons = BTreeMap::from_iter(accepted);
+    for change in changes.iter_mut().filter(|change| change.level == Level::Hint && change.ignored.is_none()) {
+        if let Some(reason) = change.edits.first().and_then(|edit| reasons.get(edit)) {
+            Arc::make_mut(change).ignored = Some(reason.clone());
+        }
     }
 }
 
@@ -355,6 +371,7 @@ impl Diff {
         let compared = by_group.iter().filter(|(group, _)| group.function.is_some() || !has_direct_example(group.edit));
         let mut changes = Vec::from_iter(compared.map(|(_, change)| change).chain(breaches.values()).cloned());
         changes.retain(|change| !found.is_implied(change) && !found.is_refuted(change));
+        accept_other_hints(&mut changes);
         changes.sort_by_key(|change| {
             let is_direct = change.function.trim_start_matches("exposed_") == change.edit.function;
             // A varied setup, such as an account in a token's place, seldom shows what the edit is about.

@@ -16,6 +16,8 @@ use std::{collections::BTreeSet, fmt::Write, sync::Arc, time::Duration};
 
 /// The most changes in behaviour, and the most things that were not checked, that are listed without `-v`.
 const MAX_LISTED: usize = 5;
+/// The most things that were not compared that are listed without `-v`. More are only counted.
+const MAX_NOT_COMPARED: usize = 2;
 
 #[derive(Debug, Clone)]
 pub struct CheckOutput {
@@ -250,21 +252,37 @@ impl CheckOutput {
         if !self.has_breakage() {
             let gaps = report.gaps().0.into_iter().map(|((_, subject), reason)| format!("{subject}: {reason}"));
             text += &self.listed("error", self.untested.iter().cloned());
-            text += &self.listed("not checked", gaps.filter(|gap| !self.untested.contains(gap)));
-            text += &self.listed("not compared", self.not_compared().into_iter());
             text += &self.facts_as_text();
+            text += &self.listed("not checked", gaps.filter(|gap| !self.untested.contains(gap)));
+            text += &self.not_compared_as_text();
         }
         text + &report.folded_information() + &self.verdict(paint)
     }
 
+    /// The functions with something to confirm come first.
     fn facts_as_text(&self) -> String {
+        let mut functions = Vec::from_iter(&self.facts);
+        functions.retain(|(_, facts)| self.report.is_verbose || facts.facts.len() + facts.left_out.len() > 0);
+        functions.sort_by_key(|(_, facts)| facts.surprises().next().is_none());
+        let print = if self.report.is_verbose { Facts::to_text } else { Facts::to_brief_text };
         let mut text =
-            String::from_iter(self.facts.iter().map(|(file, facts)| format!("facts: {}", facts.to_text(file))));
+            String::from_iter(functions.iter().map(|(file, facts)| format!("facts: {}", print(facts, file))));
+        if let Some((_, first)) = functions.first().filter(|_| !self.report.is_verbose) {
+            let _ = writeln!(text, "facts: `-v` or `bellwether explain {}` shows all", first.qualified_name());
+        }
         if let Some(first) = self.unexplained.first() {
             let _ =
                 writeln!(text, "facts: not shown for {}; run `bellwether explain {first}`", listed(&self.unexplained));
         }
         text
+    }
+
+    fn not_compared_as_text(&self) -> String {
+        let lines = self.not_compared();
+        if lines.len() > MAX_NOT_COMPARED && !self.report.is_verbose {
+            return format!("not compared: {} edits or files (`-v` shows them)\n", lines.len());
+        }
+        self.listed("not compared", lines.into_iter())
     }
 
     fn listed(&self, label: &str, lines: impl Iterator<Item = String>) -> String {

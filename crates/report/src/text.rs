@@ -10,7 +10,7 @@ use super::{
     verdicts::TestCounts,
 };
 use bellwether_finding::Discovery;
-use bellwether_fuzzer::{FurthestCall, TargetState};
+use bellwether_fuzzer::{FurthestCall, TargetState, verdict::Verdict};
 use bellwether_oracle::proof::{Skip, SkipKind};
 use bellwether_source::project::Level;
 use bellwether_syntax::LineIndex;
@@ -21,6 +21,8 @@ use std::fmt::Write;
 const MAX_HEADLINE: usize = 100;
 /// The most functions of a contract whose furthest call is replayed.
 const MAX_EXPLAINED: usize = 10;
+/// The most bytes of the reason why a contract has no verdict, unless the report is verbose.
+const MAX_REASON: usize = 240;
 
 /// Whether the text uses ANSI colours.
 #[derive(Clone, Copy)]
@@ -92,8 +94,16 @@ impl Report {
         let (mocks, shown): (Vec<_>, Vec<_>) = self.contracts.iter().partition(|contract| self.is_folded(contract));
         let (mut fuzzed, not): (Vec<_>, Vec<_>) = shown.into_iter().partition(|contract| contract.not_fuzzed.is_none());
         fuzzed.sort_by_key(|contract| contract.kind != HarnessKind::Contract || self.is_mock(contract));
+        let is_foldable = |contract: &ContractResult| !self.is_verbose && self.is_passing_test_contract(contract);
+        let folds = fuzzed.iter().filter(|contract| is_foldable(contract)).count() > 1;
+        let passing = Vec::from_iter(fuzzed.extract_if(.., |contract| folds && is_foldable(contract)));
         let mut text = String::new();
-        fuzzed.iter().chain(&not).for_each(|of| contract(&mut text, paint, self, of));
+        fuzzed.iter().for_each(|of| contract(&mut text, paint, self, of));
+        if !passing.is_empty() {
+            let contracts = counted(passing.len() as u64, "test contract");
+            let _ = writeln!(text, "○ {contracts} passed (`-v` shows them)");
+        }
+        not.iter().for_each(|of| contract(&mut text, paint, self, of));
         if !mocks.is_empty() {
             let names = named(&Vec::from_iter(mocks.iter().map(|mock| mock.name.clone())), "other");
             let _ = writeln!(text, "mocks and examples: {names} (`-v` shows them; `--include` makes them count)");
@@ -121,6 +131,12 @@ impl Report {
 
     fn shows(&self, reported: &ReportedFinding) -> bool {
         self.is_verbose || reported.finding.level <= Level::Warning
+    }
+
+    fn is_passing_test_contract(&self, contract: &ContractResult) -> bool {
+        contract.kind == HarnessKind::Test
+            && matches!(self.verdict(contract), Verdict::Held(_) | Verdict::NotApplicable)
+            && !self.findings_of(contract).any(|finding| self.shows(finding))
     }
 
     fn is_folded(&self, contract: &ContractResult) -> bool {
@@ -255,13 +271,25 @@ fn doubt_with_causes(doubt: &Skip, calls: &[FurthestCall], is_verbose: bool) -> 
         !calls.is_empty() && explained.iter().filter(|call| call.cause().is_own_fault).count() == calls.len();
     let remedy =
         if doubt.needs_setup && needs_no_setup { "fix the code, since no setup can help" } else { doubt.remedy };
-    let mut text = format!("  {}: {}\n", doubt.label, Skip { remedy, ..doubt.clone() });
+    let reason = if is_verbose { doubt.reason.clone() } else { first_items(&doubt.reason) };
+    let mut text = format!("  {}: {}\n", doubt.label, Skip { reason, remedy, ..doubt.clone() });
     for call in explained {
         let Some((first, others)) = call.cause().lines.split_first() else { continue };
         let _ = writeln!(text, "    the furthest call of `{}` {first}", call.function);
         text.extend(others.iter().map(|line| format!("      {line}\n")));
     }
     text
+}
+
+/// The start of a long list whose items each begin with a name in backticks.
+fn first_items(list: &str) -> String {
+    let ends = ["), `", ". `"].into_iter().flat_map(|joint| list.match_indices(joint));
+    let ends = ends.map(|(at, joint)| at + usize::from(joint.starts_with(')')));
+    let end = ends.clone().filter(|end| *end <= MAX_REASON).max().or(ends.min());
+    match end.filter(|_| list.len() > MAX_REASON) {
+        Some(end) => format!("{}, and more (`-v` shows all)", &list[..end]),
+        None => list.to_owned(),
+    }
 }
 
 /// A problem with its file.
@@ -372,6 +400,13 @@ note: vault: 2 contracts
             colored = colored.replace(&format!("\x1b[{code}m"), "");
         }
         assert_eq!(colored, plain);
+    }
+
+    #[test]
+    fn a_long_reason_ends_after_a_whole_item() {
+        let items = |count| vec!["`withdraw` never succeeded (revert \"paused\")"; count].join(", ");
+        assert_eq!(super::first_items(&items(2)), items(2));
+        assert_eq!(super::first_items(&items(30)), format!("{}, and more (`-v` shows all)", items(5)));
     }
 
     #[test]

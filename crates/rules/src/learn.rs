@@ -13,7 +13,7 @@ use crate::{
     reader::Reader,
     rule::{Form, Rule},
     rule_set::RuleSet,
-    terms::{Sort, TermId, Terms},
+    terms::{Origin, Sort, TermId, Terms},
     trial::{Observer, Step, TURN_GAS, Trial},
     values::Values,
 };
@@ -119,10 +119,6 @@ impl Observer for Log {
 }
 
 impl Log {
-    pub(crate) fn calls(&self) -> &[ObservedCall] {
-        &self.calls
-    }
-
     fn counts(&self) -> BTreeMap<&str, usize> {
         let mut counts = BTreeMap::new();
         for call in &self.calls {
@@ -208,8 +204,15 @@ impl Log {
 
     /// Whether all values of a rule can be read right after a deployment. An address that becomes a token only through a later
     /// call has no balance before.
-    pub(crate) fn is_readable_from_start(&self, rule: &Rule) -> bool {
+    fn is_readable_from_start(&self, rule: &Rule) -> bool {
         self.deployments.iter().any(|values| rule.terms().into_iter().all(|term| values.get(term).is_some()))
+    }
+
+    /// Whether an annotation could have evaluated a rule in every state that was seen: none of its views has reverted.
+    pub(crate) fn is_always_readable(&self, terms: &Terms, rule: &Rule) -> bool {
+        let mut called = rule.terms().into_iter().filter(|term| matches!(terms.get(*term).origin, Origin::View(_)));
+        let states = || self.deployments.iter().chain(self.calls.iter().map(|call| &call.after));
+        self.is_readable_from_start(rule) && called.all(|term| states().all(|values| values.get(term).is_some()))
     }
 
     /// Drops a solvency rule if another covers more debts with the same asset, or the same debts with an asset that the

@@ -164,7 +164,9 @@ impl Lock {
         let variable = self.variable(terms);
         match (self.state, terms.get(self.term).sort()) {
             (LockState::Is(value), Sort::Flag) => format!("while `{variable}` is {}", value != 0),
-            (LockState::Is(value), _) => format!("while `{variable}` is {value}"),
+            (LockState::Is(value), _) => {
+                format!("while `{variable}` is {}", terms.get(self.term).number_text(U256::from(value)))
+            }
             (LockState::NotPast(_), _) => format!("until `{variable}` has passed"),
             (LockState::Future(_), _) => format!("before `{variable}`"),
             (LockState::Reached(_), _) => format!("from `{variable}` on"),

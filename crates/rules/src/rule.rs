@@ -294,7 +294,7 @@ pub(crate) fn value_text(reader: &Reader<'_>, term: TermId, value: U256) -> Stri
     match reader.terms.get(term).sort() {
         Sort::Account => account_text(reader, value),
         Sort::Flag => (!value.is_zero()).to_string(),
-        _ => value.to_string(),
+        _ => reader.terms.get(term).number_text(value),
     }
 }
 

@@ -51,6 +51,8 @@ pub(crate) struct Term {
     pub(crate) origin: Origin,
     /// Whether an annotation can use its [text](Terms::text).
     pub(crate) fits_annotation: bool,
+    /// The names of its values, if it is an enum.
+    members: Vec<String>,
 }
 
 /// Where a term's value comes from.
@@ -77,7 +79,13 @@ pub struct Terms {
 impl Term {
     pub(crate) fn computed(name: String, sort: Sort, origin: Origin) -> Self {
         let fits_annotation = !matches!(origin, Origin::OtherTokens);
-        Self { key: TermKey { name, sort, keys: Vec::new(), position: Vec::new() }, origin, fits_annotation }
+        let key = TermKey { name, sort, keys: Vec::new(), position: Vec::new() };
+        Self { key, origin, fits_annotation, members: Vec::new() }
+    }
+
+    /// A number as the code writes it: by its name, if the term is an enum.
+    pub(crate) fn number_text(&self, value: U256) -> String {
+        self.members.get(value.saturating_to::<usize>()).cloned().unwrap_or_else(|| value.to_string())
     }
 
     pub(crate) fn sort(&self) -> Sort {
@@ -184,7 +192,7 @@ fn add_stored(names: &StateNames, key: TermKey, ty: &StorageType, depth: usize, 
             add_stored(names, entry("index"), item, depth + 1, list);
             if length.is_none() {
                 let key = TermKey { name: format!("{}.length", key.name), sort: Sort::Number, ..key };
-                list.push(Term { key, origin: Origin::Storage, fits_annotation: false });
+                list.push(Term { key, origin: Origin::Storage, fits_annotation: false, members: Vec::new() });
             }
         }
         StorageType::Struct(name) => {
@@ -197,7 +205,9 @@ fn add_stored(names: &StateNames, key: TermKey, ty: &StorageType, depth: usize, 
         }
         _ => {
             let fits_annotation = !matches!(ty, StorageType::Alias(_)) && (key.keys.is_empty() || can_be_summed(&key));
-            list.push(Term { key: TermKey { sort: sort_of(ty), ..key }, origin: Origin::Storage, fits_annotation });
+            let members = if let StorageType::Enum(members) = ty { members.clone() } else { Vec::new() };
+            let key = TermKey { sort: sort_of(ty), ..key };
+            list.push(Term { key, origin: Origin::Storage, fits_annotation, members });
         }
     }
 }

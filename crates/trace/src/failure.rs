@@ -74,6 +74,23 @@ impl SourceTrace {
         Some(Failure { position, is_revert: false, decision: None, missing_code: None, inputs })
     }
 
+    /// For a step in a test library, such as in `assertEq`, the statement of the test that calls it. Any other step stays.
+    pub fn in_own_test(&self, position: Position) -> Position {
+        let steps = &self.transactions[position.transaction].steps;
+        let inner = &steps[position.step];
+        let source = |step: &SourceStep| step.range.map(|(source, _)| self.build.source(source));
+        let is_own_caller = |step: &SourceStep| {
+            source(step).is_some_and(|source| !source.foreign)
+                && inner.frame.ancestors().any(|frame| ptr::eq(frame, &*step.frame))
+        };
+        let is_in_same_test = |at: &usize| {
+            source(&steps[*at]).is_some_and(|source| source.is_test)
+                && message_of(&steps[*at]).map(ptr::from_ref) == message_of(inner).map(ptr::from_ref)
+        };
+        let caller = steps.range(..=position.step).rposition(is_own_caller).filter(is_in_same_test);
+        Position { step: caller.unwrap_or(position.step), ..position }
+    }
+
     /// The failing check at a step, or else the condition around its `revert` or around a call that leads there.
     fn decision_behind(&self, steps: &VecDeque<SourceStep>, at: usize) -> Option<Decision> {
         let step = &steps[at];

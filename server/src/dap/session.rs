@@ -28,6 +28,8 @@ pub(super) struct Session<'a> {
     launched: &'a Launched,
     run: &'a TracedRun<'a>,
     failure: Option<Failure>,
+    /// The step at which the failure is shown.
+    fails_at: Option<Position>,
     origin: Origin,
     /// `None` if no step has a statement.
     position: Option<Position>,
@@ -50,11 +52,13 @@ impl<'a> Session<'a> {
         let entry = statements()
             .find(|position| !trace.transactions[position.transaction].is_setup)
             .or_else(|| statements().next());
-        let position = failure.as_ref().filter(|_| !launched.stops_on_entry).map(|failure| failure.position).or(entry);
+        let fails_at = failure.as_ref().map(|failure| trace.in_own_test(failure.position));
+        let position = fails_at.filter(|_| !launched.stops_on_entry).or(entry);
         Self {
             launched,
             run,
             failure,
+            fails_at,
             origin,
             position,
             paused: None,
@@ -118,7 +122,7 @@ impl<'a> Session<'a> {
         let (trace, from) = (&self.run.trace, self.position?);
         for position in step.candidates(trace, from) {
             self.position = Some(position);
-            let is_failure = self.failure.as_ref().is_some_and(|failure| failure.position == position);
+            let is_failure = self.fails_at == Some(position);
             if step.ends_at(trace.step(from), trace.step(position)) || is_failure && !step.is_backwards() {
                 return Some(StoppedEventReason::Step);
             }
@@ -146,7 +150,7 @@ impl<'a> Session<'a> {
             all_threads_stopped: Some(true),
             ..StoppedEvent::default()
         };
-        if let Some(failure) = self.failure.as_ref().filter(|failure| failure.position == position) {
+        if let Some(failure) = self.failure.as_ref().filter(|_| self.fails_at == Some(position)) {
             let cause = self.run.cause(failure).into_iter().map(|line| line.to_string().replace('`', ""));
             let title = self.launched.finding.as_ref().map(|finding| finding.what.clone());
             stopped.reason = StoppedEventReason::Exception;

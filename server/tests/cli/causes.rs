@@ -49,7 +49,7 @@ fn an_open_upgrade_is_shown_at_the_only_empty_hook() {
     assert!(text.contains("src/A.sol:3:10") && !text.contains("is empty"), "{text}");
 
     let text = fuzz_heir("// bellwether-ignore delegatecall: a sandbox", hook);
-    assert!(text.contains("ignored[delegatecall]") && !text.contains("error[delegatecall]"), "{text}");
+    assert!(text.contains("ignored[delegatecall]") && !text.contains("warning[delegatecall]"), "{text}");
 }
 
 #[test]
@@ -106,6 +106,7 @@ fn the_worst_finding_comes_first() {
             function share() external view returns (uint) { return 100 / n; }
             function check(uint m) external pure { assert(m != 77); } }";
     // The shorter sequence runs first, so the warning is found before the error.
-    let text = fuzz(&[("src/A.sol", source)], &["set(0); share()", "set(2); set(3); check(77)"]);
+    let files = [("src/A.sol", source), ("bellwether.toml", "oracles.compiler-check = 'warning'")];
+    let text = fuzz(&files, &["set(0); share()", "set(2); set(3); check(77)"]);
     assert!(text.starts_with("error[assertion]") && text.contains("\nwarning[compiler-check]"), "{text}");
 }

@@ -238,7 +238,7 @@ fn an_edit_that_never_ran_is_not_checked_and_new_functions_are_not_compared() {
     repository.edit("src/Capsule.sol", "1e2", "1000");
     repository.edit("src/Capsule.sol", "peek()", "peek(bool)");
     let expected = ["edited line 4 was not reached", "not compared: Capsule.peek(bool)", "Capsule.peek() was removed"];
-    assert_says(check(&repository, "--strict"), 1, &expected);
+    assert_says(check(&repository, "--strict -v"), 1, &expected);
 }
 
 #[test]

@@ -92,6 +92,13 @@ fn resume(project: &Project, options: &str, code: i32) -> Value {
     serde_json::from_str(&run(project, &arguments, code)).unwrap()
 }
 
+/// The options for the levels of 0.2.0, as the upgrade steps list them.
+fn old_levels() -> String {
+    let (_, table) = include_str!("../../../docs/compatibility.md").split_once("[oracles]\n").unwrap();
+    let levels = table.lines().map_while(|line| line.split_once(" = "));
+    Vec::from_iter(levels.map(|(oracle, level)| format!("--oracle {oracle}={}", level.trim_matches('"')))).join(" ")
+}
+
 /// The report of a run with a fixed seed.
 fn fuzz(project: &Project, options: &str, code: i32) -> Value {
     let arguments = format!("fuzz . --workers 1 --seed 1 --format json --quiet {options}");
@@ -151,7 +158,7 @@ fn stored_findings_keep_their_ids_severities_and_ignores() {
         findings.as_array().into_iter().flatten().map(|it| json!(fields.map(|field| &it[field])).to_string()).collect()
     };
     for project in projects_with_findings() {
-        let (old, new) = (read(&project.path("report.json")), resume(&project, "", 1));
+        let (old, new) = (read(&project.path("report.json")), resume(&project, &old_levels(), 1));
         assert_eq!(summary(&new["findings"]), summary(&old["findings"]));
         assert_eq!(summary(&new["ignored"]), summary(&old["ignored"]));
     }

@@ -92,7 +92,7 @@ fn a_variable_that_only_the_initializer_sets_is_found_by_calls_after_the_upgrade
     );
     let finding = &report["findings"][0];
     assert_eq!((&finding["format"], &finding["upgraded_from"]), (&4.into(), &"the last commit".into()));
-    assert!(finding["because"].as_str().unwrap().starts_with("If nothing is deployed yet"), "{finding}");
+    assert!(finding["because"].as_str().unwrap().contains(". If nothing is deployed yet"), "{finding}");
 
     repository.0.write("bellwether.toml", "upgrade.from = \"none\"");
     check(&repository, &[]);
@@ -356,7 +356,7 @@ fn an_upgrade_that_a_stand_in_permits_is_no_error() {
         findings.iter().find(|finding| finding["oracle"] == "delegatecall").unwrap()["severity"].clone()
     };
     assert_eq!(level(contracts), "information");
-    assert_eq!(level(&contracts.replace("require(dao", "require(!dao")), "error");
+    assert_eq!(level(&contracts.replace("require(dao", "require(!dao")), "warning");
 }
 
 #[test]

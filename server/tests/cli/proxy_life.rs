@@ -207,7 +207,7 @@ fn the_slots_of_a_projects_own_proxy_have_the_names_of_its_implementation() {
         function take() external { require(address(this) != self); unchecked { count -= 1; } }
         function audit() external view { assert(count != 2 || held[msg.sender] == 0); } }";
     let repository = project(&format!("{proxy}{router}"));
-    let arguments = "fuzz --contract RouterProxy --workers 1 --seed 1 --executions 4000".split(' ');
+    let arguments = "fuzz -v --contract RouterProxy --workers 1 --seed 1 --executions 4000".split(' ');
     let output = executable().args(arguments).current_dir(repository.0.root()).output().unwrap();
     let text = String::from_utf8(output.stdout).unwrap();
     for named in ["count: 1 → 2", "held[", "`count` becomes 255"] {

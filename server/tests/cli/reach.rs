@@ -249,7 +249,7 @@ fn a_withdrawal_without_a_debit_is_found_early_on_each_seed() {
     let project = project(source, "");
     for seed in 1..=5 {
         let text = run(&project, &format!("fuzz --workers=1 --seed={seed} --executions=8000"));
-        assert!(text.contains("error[ether-theft]"), "{seed}: {text}");
+        assert!(text.contains("warning[ether-theft]"), "{seed}: {text}");
     }
 }
 

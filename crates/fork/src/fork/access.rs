@@ -40,10 +40,14 @@ pub struct ForkAccess {
     pub forge_cache: Option<PathBuf>,
 }
 
+/// The end of each message about something that a test may do only in a trusted workspace. Such a message travels as revert
+/// data, so this also marks it for the editor.
+pub const TRUST_REMEDY: &str = "; trust it, or pass --trust";
+
 impl ForkAccess {
     /// The error for a project without fork access.
     pub fn untrusted() -> Missing {
-        Missing::because("a fork needs a trusted workspace; trust it, or pass --trust")
+        Missing::because(format!("a fork needs a trusted workspace{TRUST_REMEDY}"))
     }
 
     /// Opens a block of the node or file that a test names.

@@ -18,7 +18,7 @@ mod source;
 mod throttle;
 mod websocket;
 
-pub use access::{ForkAccess, ForkTarget};
+pub use access::{ForkAccess, ForkTarget, TRUST_REMEDY};
 pub use block::RemoteBlock;
 pub use data::{FullBlock, Header, MinedLog, MinedTransaction};
 pub use endpoint::{Endpoint, Secret, masked};

@@ -7,8 +7,10 @@ use crate::session::{
     successes::Successes,
     worlds::Worlds,
 };
+use alloy_primitives::U256;
 use bellwether_evm::{code::Stage, evm::selectors::PANIC};
 use bellwether_finding::RevertCause;
+use bellwether_oracle::proof::Skip;
 use bellwether_source::compile::SourceRange;
 use bellwether_world::{
     harness::{Harness, HarnessKind},
@@ -31,17 +33,34 @@ pub struct NeverSucceeded {
     world: Option<String>,
     /// Whether that call failed a check of its sender.
     lacks_role: bool,
+    /// Whether it failed an `assert`, which has a finding of its own.
+    fails_assertion: bool,
 }
 
 impl NeverSucceeded {
     /// The suggested fix.
     pub const REMEDY: &str = "set up the state it needs in a test's `setUp()` or in `[world]` of bellwether.toml";
     const ROLE_REMEDY: &str = "only an account with a role can call it; grant that role in a test's `setUp()` or in `[world]` of bellwether.toml";
+    const ASSERTION_REMEDY: &str = "fix the failing assertion first";
 
     /// The fix for all of these functions.
     pub fn remedy<'a>(functions: impl IntoIterator<Item = &'a Self>) -> &'static str {
-        let mut functions = functions.into_iter().peekable();
-        if functions.peek().is_some() && functions.all(|it| it.lacks_role) { Self::ROLE_REMEDY } else { Self::REMEDY }
+        let mut remedies = functions.into_iter().map(|function| match function {
+            Self { fails_assertion: true, .. } => Self::ASSERTION_REMEDY,
+            Self { lacks_role: true, .. } => Self::ROLE_REMEDY,
+            _ => Self::REMEDY,
+        });
+        remedies.next().filter(|first| remedies.all(|other| other == *first)).unwrap_or(Self::REMEDY)
+    }
+
+    /// A check that these functions keep from running.
+    pub(crate) fn skip<'a>(
+        label: &str,
+        reason: impl Into<String>,
+        functions: impl IntoIterator<Item = &'a Self>,
+    ) -> Skip {
+        let remedy = Self::remedy(functions);
+        Skip { needs_setup: remedy != Self::ASSERTION_REMEDY, ..Skip::new(label, reason, remedy) }
     }
 }
 
@@ -133,6 +152,8 @@ impl Worlds<'_> {
                     None => (self.sessions().len() > 1).then(|| "the inferred world".to_owned()),
                 },
                 lacks_role: call.lacks_role,
+                fails_assertion: call.outcome.output.strip_prefix(&PANIC[..])
+                    == Some(&U256::ONE.to_be_bytes::<32>()[..]),
             });
             found.furthest_calls.push(FurthestCall { function: function.name.clone(), harness, definition, call });
         }

@@ -22,6 +22,7 @@ use crate::{
     target::{At, asserting},
 };
 use bellwether_evm::code::{BlockId, ProgramId, ProgramOutline, Programs, Stage};
+use bellwether_evm::evm::BlockSet;
 use bellwether_fork::panics::Activity;
 use bellwether_oracle::{
     oracle::{Place, UserCheck, Violation, enabled, traits},
@@ -197,6 +198,19 @@ impl Survey {
     /// The files with code that `is_wanted` accepts, sorted by path.
     pub fn files(&self, is_wanted: impl Fn(&Path) -> bool) -> Vec<FileSurvey<'_>> {
         file_surveys(&self.programs, is_wanted)
+    }
+
+    /// The programs of this survey, with only the blocks that some runs on their builds have entered. It has no contracts.
+    pub fn of_runs(&self, runs: &[(&Arc<Build>, &BlockSet)]) -> Self {
+        let mut programs = self.programs.clone();
+        for (id, program) in &mut programs {
+            let on_build = runs.iter().filter(|(build, _)| Arc::ptr_eq(build, &program.build));
+            let entered = Vec::from_iter(on_build.map(|(_, blocks)| blocks.of(*id)));
+            for (state, block) in program.blocks.iter_mut().zip((0..).map(BlockId)) {
+                *state = if entered.iter().any(|has| has(block)) { BlockState::Reached } else { BlockState::Open };
+            }
+        }
+        Self { programs, ..Self::default() }
     }
 
     /// The survey of these contracts. During a rebase, only sessions on the newest build count.

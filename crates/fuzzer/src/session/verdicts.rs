@@ -59,6 +59,8 @@ pub(crate) struct TestRun {
     pub(crate) finding: Option<Arc<Finding>>,
     /// The blocks covered by the test's failing runs, or else by its passing runs.
     pub(crate) blocks: BlockSet,
+    /// The blocks that a sample of its runs entered, in calls that reverted too. Empty for an invariant.
+    pub(crate) entered: Arc<BlockSet>,
     /// Its first run.
     pub(crate) sequence: Option<Arc<Sequence>>,
 }
@@ -194,6 +196,7 @@ pub(crate) fn verdicts(session: &Session, reported: &[Arc<Finding>]) -> Vec<Test
             verdict: TestVerdict { signature, status, runs },
             finding,
             blocks,
+            entered: Arc::new(record.entered_blocks.clone()),
             sequence: record.first_run.clone(),
         }
     };

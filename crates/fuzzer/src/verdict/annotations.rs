@@ -89,10 +89,9 @@ impl ContractSurvey {
         };
         let (failing, succeeding) = (names(false), names(true));
         let never = self.never_succeeded.iter().filter(|it| failing.contains(&it.function));
-        let remedy = NeverSucceeded::remedy(never.clone());
-        let never = Vec::from_iter(never.take(MAX_BLOCKERS).map(ToString::to_string));
-        Some(if !never.is_empty() {
-            Skip::new("", never.join(", "), remedy).needing_setup()
+        let named = Vec::from_iter(never.clone().take(MAX_BLOCKERS).map(ToString::to_string));
+        Some(if !named.is_empty() {
+            NeverSucceeded::skip("", named.join(", "), never)
         } else if !failing.is_empty() {
             Skip::new("", format!("no call of {} has succeeded yet", listed(&failing)), WAIT)
         } else {

@@ -1,6 +1,7 @@
 //! The verdicts on a contract's `assert`s.
 
 use super::model::{CheckVerdict, Checks, Verdict, WAIT};
+use crate::coverage::never_succeeded::NeverSucceeded;
 use crate::coverage::survey::ContractSurvey;
 use bellwether_oracle::proof::Skip;
 use bellwether_source::compile::SourceRange;
@@ -26,7 +27,11 @@ impl ContractSurvey {
 
     fn assertion_verdict(&self, assertion: SourceRange) -> Verdict {
         if self.unreached_assertions.contains(&assertion) {
-            return Verdict::skipped(Skip::NOT_REACHED, "no call has evaluated it", WAIT);
+            let reason = "no call has evaluated it";
+            return Verdict::Skipped(match self.never_succeeded_at(assertion) {
+                Some(function) => NeverSucceeded::skip(Skip::NOT_REACHED, reason, [function]),
+                None => Skip::new(Skip::NOT_REACHED, reason, WAIT),
+            });
         }
         if !self.held_assertions.contains_key(&assertion) {
             return Verdict::NotApplicable;

@@ -32,10 +32,8 @@ pub fn judge_tests(sessions: &[Arc<Session>], reported: &[Arc<Finding>], history
     let (mut list, mut runs) = (Vec::new(), Vec::new());
     for session in sessions {
         let harness = &session.harness;
-        let of_sequences = LazyCell::new(|| {
-            let blocks = session.shared.successes().own.blocks.clone();
-            checked_code(session, &blocks)
-        });
+        let sequences = LazyCell::new(|| Arc::new(session.shared.successes().own.blocks.clone()));
+        let of_sequences = LazyCell::new(|| checked_code(session, &sequences, &sequences));
         for run in verdicts(session, reported) {
             let definition = harness.definition(run.call);
             let mut test = test(&harness.build, harness.contract, run.verdict.clone(), definition);
@@ -44,10 +42,13 @@ pub fn judge_tests(sessions: &[Arc<Session>], reported: &[Arc<Finding>], history
             test.first_run = run.sequence.clone().map(|it| (harness.clone(), it));
             let kind = harness.calls.property(run.call);
             test.is_invariant = kind.is_some_and(|kind| kind.holds_in_all_states());
+            test.entered = Arc::clone(if test.is_invariant { &sequences } else { &run.entered });
             if test.has_passed() || !test.is_stale && test.verdict.is_queued() && test.verdict.runs > 0 {
                 test.checked = match test.is_invariant {
                     true => Arc::clone(&of_sequences),
-                    false => history.checked_code(test.id(), test.verdict.runs, || checked_code(session, &run.blocks)),
+                    false => history.checked_code(test.id(), test.verdict.runs, || {
+                        checked_code(session, &run.blocks, &run.entered)
+                    }),
                 };
             }
             list.push(test);
@@ -91,6 +92,7 @@ fn test(build: &Arc<Build>, contract: ContractId, verdict: TestVerdict, definiti
         suspects: Default::default(),
         is_invariant: false,
         checked: Arc::default(),
+        entered: Arc::default(),
         failing: None,
         first_run: None,
     }
@@ -131,10 +133,14 @@ fn with_set_up(session: &Session, run: &TestRun) -> Functions {
     functions(session, &blocks)
 }
 
-fn checked_code(session: &Session, blocks: &BlockSet) -> Arc<CheckedCode> {
+/// `entered` also has the blocks of the calls that were rolled back.
+fn checked_code(session: &Session, blocks: &BlockSet, entered: &BlockSet) -> Arc<CheckedCode> {
     let programs = blocks.programs().filter(|id| session.harness.code().contains(id));
     let programs = programs.map(|id| session.harness.programs.first_like(id)).collect();
-    Arc::new(CheckedCode { programs, functions: functions(session, blocks) })
+    let kept = functions(session, blocks);
+    let has_reverts = entered.iter().count() > blocks.iter().count();
+    let reverting = if has_reverts { &functions(session, entered) - &kept } else { Functions::new() };
+    Arc::new(CheckedCode { programs, functions: kept, reverting })
 }
 
 /// The production functions that ran in these blocks.

@@ -45,7 +45,7 @@ impl ContractSurvey {
         }
         let checked = CheckedVariables::of(harness);
         let is_tested = |function: SourceRange| {
-            tests.on(build).iter().any(|test| test.checked.functions.contains(&function))
+            tests.on(build).iter().any(|test| test.has_run(function) || test.checked.reverting.contains(&function))
                 || tests.pointing_to(build, function).next().is_some()
         };
         let is_unchecked = |function: SourceRange| {

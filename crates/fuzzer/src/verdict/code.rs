@@ -30,7 +30,7 @@ const WAIT: &str = "let the fuzzer run longer";
 
 /// The verdict on a contract whose functions revert in its deployment.
 fn never_succeeded(reason: impl Into<String>, functions: &[NeverSucceeded]) -> Verdict {
-    Verdict::Skipped(Skip::new(Skip::PARTLY_CHECKED, reason, NeverSucceeded::remedy(functions)).needing_setup())
+    Verdict::Skipped(NeverSucceeded::skip(Skip::PARTLY_CHECKED, reason, functions))
 }
 
 /// The verdict on a contract with functions or tests that have not run to their end.
@@ -97,7 +97,7 @@ impl ContractSurvey {
             .violation(findings)
             .or_else(|| self.internal_error.clone().map(Verdict::Skipped))
             .or_else(|| blame.doubt())
-            .or_else(|| (!self.has_passed(function)).then(|| self.why_not_passed(function)))
+            .or_else(|| self.why_not_passed(function, tests))
             .unwrap_or_else(|| self.function_verdict_of_checks(function.definition, tests))
     }
 
@@ -116,6 +116,12 @@ impl ContractSurvey {
             .collect()
     }
 
+    /// The function around some code, if it has never succeeded.
+    pub(super) fn never_succeeded_at(&self, (source, span): SourceRange) -> Option<&NeverSucceeded> {
+        let function = self.harness.build.source(source).semantics.function_at(span)?;
+        self.never_succeeded.iter().find(|never| never.function == function.name)
+    }
+
     fn own_tests<'a>(&'a self, tests: &'a Tests) -> impl Iterator<Item = &'a TestVerdict> {
         let name = self.harness.build.qualified_name(self.harness.contract);
         tests.list.iter().filter(move |test| test.build.qualified_name(test.contract) == name).map(|test| &test.verdict)
@@ -126,11 +132,22 @@ impl ContractSurvey {
         self.passed.contains(&function.definition)
     }
 
-    fn why_not_passed(&self, function: &FunctionSurvey) -> Verdict {
-        let needs_setup = |reason: &str| Skip::new(Skip::NOT_REACHED, reason, NeverSucceeded::REMEDY).needing_setup();
-        Verdict::Skipped(match (function.state, &function.always_reverted) {
+    /// An inconclusive verdict, if no call or test has run the function to its end.
+    fn why_not_passed(&self, function: &FunctionSurvey, tests: &Tests) -> Option<Verdict> {
+        let mut passing = tests.on(&self.harness.build).iter().filter(|test| test.has_passed());
+        if self.has_passed(function) || passing.clone().any(|test| test.has_run(function.definition)) {
+            return None;
+        }
+        let is_expected_to_revert = passing.any(|test| test.checked.reverting.contains(&function.definition));
+        let needs_setup = |reason: &str| {
+            NeverSucceeded::skip(Skip::NOT_REACHED, reason, self.never_succeeded_at(function.definition))
+        };
+        Some(Verdict::Skipped(match (function.state, &function.always_reverted) {
             _ if self.harness.build.semantics().is_disabled(function.definition) => {
                 Skip::new(Skip::SKIPPED, "it reverts on every path", "").of_kind(SkipKind::Disabled)
+            }
+            _ if is_expected_to_revert => {
+                Skip::new(Skip::PARTLY_CHECKED, "only its reverts are tested", "add a test in which it succeeds")
             }
             (BlockState::Unreachable, _) => Skip::new(Skip::NOT_REACHED, "no call of the contract can lead here", ""),
             (BlockState::Open, _) => needs_setup("no call has entered it"),
@@ -139,7 +156,7 @@ impl ContractSurvey {
             }
             (_, Some(reverted)) => needs_setup(&format!("every call reverted, the first with {}", reverted.first)),
             (_, None) => needs_setup("no call has succeeded yet"),
-        })
+        }))
     }
 
     /// An inconclusive verdict, if part of the contract was not exercised.

@@ -1,7 +1,7 @@
 //! [`Tests`] lists the tests, invariants and properties of a campaign at one moment.
 
 use crate::session::verdicts::TestVerdict;
-use bellwether_evm::code::ProgramId;
+use bellwether_evm::{code::ProgramId, evm::BlockSet};
 use bellwether_finding::{Finding, trace_of_calls};
 use bellwether_source::compile::{Build, ContractId, Source, SourceRange, Span};
 use bellwether_world::{
@@ -32,6 +32,8 @@ pub struct Test {
     /// Whether it must hold after every sequence of calls.
     pub is_invariant: bool,
     pub(super) checked: Arc<CheckedCode>,
+    /// The blocks that it has entered. For an invariant, those of the calls before it.
+    pub entered: Arc<BlockSet>,
     /// The finding that it fails with, in its own world.
     pub failing: Option<Arc<Finding>>,
     pub(super) first_run: Option<(Arc<Harness>, Arc<Sequence>)>,
@@ -42,6 +44,8 @@ pub struct Test {
 pub(super) struct CheckedCode {
     pub(super) programs: BTreeSet<ProgramId>,
     pub(super) functions: BTreeSet<SourceRange>,
+    /// The functions that it ran only in calls that reverted, as it expected.
+    pub(super) reverting: BTreeSet<SourceRange>,
 }
 
 /// The production functions that keep a test from passing, by their definitions in the newest build.

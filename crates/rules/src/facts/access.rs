@@ -4,6 +4,7 @@ use super::{
     model::{Fact, Topic},
     names::{Names, joined, word},
     replayer::{Replayer, Run},
+    surprises,
 };
 use crate::terms::Sort;
 use bellwether_oracle::experiment::Access;
@@ -53,6 +54,10 @@ pub(super) fn who(replayer: &mut Replayer<'_>, example: &Run) -> Option<Fact> {
             .join("; "),
     };
 
+    // The last account has had the least to do with the example.
+    let stranger = runs.last().filter(|_| groups.len() == 1);
+    let surprise = stranger.and_then(|run| surprises::of_open_call(Names { run, ..names }));
+
     let is_denied = |run: &Run| {
         !run.succeeded() && Access::of_denied(sender, &example.branches, &run.branches) == Access::Restricted
     };
@@ -61,5 +66,6 @@ pub(super) fn who(replayer: &mut Replayer<'_>, example: &Run) -> Option<Fact> {
     let condition = holder.or_else(|| Some(format!("!{}", names.flag_of(sender)?.code?)));
     let mut shown = Vec::from_iter(runs.iter().chain([example]).map(Run::shown));
     shown.sort_by_key(|run| run.succeeds);
-    Some(Fact::new(Topic::Who, text, shown).stating("reverts_if", "", condition.filter(|_| runs.iter().all(is_denied))))
+    let fact = Fact::new(Topic::Who, text, shown).surprising(surprise);
+    Some(fact.stating("reverts_if", "", condition.filter(|_| runs.iter().all(is_denied))))
 }

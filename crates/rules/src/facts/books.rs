@@ -1,26 +1,24 @@
-//! Compares an example with the rest of its contract: the sums that other calls keep, and the functions that are most like it.
+//! Compares an example with the rest of its contract: the sums that other calls keep, and the other paths through its function.
 
 use super::{
     effects::signed,
     example,
     model::{Fact, Topic},
-    names::{Names, joined, number},
+    names::{Names, number},
     replayer::{Replayer, Run},
     survey::Survey,
 };
 use crate::{
-    call::ObservedCall,
     forms::{Comparison, Operator},
     rule::Form,
-    terms::{Sort, TermId, Terms},
+    terms::{TermId, Terms},
 };
 use alloy_primitives::U256;
 use bellwether_oracle::experiment::magnitude;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-/// The most sums, and the most variables of a sibling, in one line. Heuristics.
+/// The most sums in one line. Heuristic.
 const MAX_SUMS: usize = 2;
-const MAX_MISSING: usize = 3;
 /// The least change that makes a sum credible which some function does not keep. Heuristic.
 const MIN_AMOUNT: u64 = 5;
 
@@ -28,8 +26,16 @@ const MIN_AMOUNT: u64 = 5;
 pub(super) fn books(terms: &Terms, survey: &Survey<'_>, example: &Run) -> Option<Fact> {
     let (observed, log) = (example.observed.as_ref()?, &survey.log);
     let kept = log.comparisons(terms, log.proposed_comparisons(terms));
-    let rules = log.without_redundant_solvency(kept).into_iter().map(|learned| (learned.rule, true));
-    let rules = rules.chain(log.near_rules(terms).into_iter().map(|rule| (rule, false)));
+    let kept = Vec::from_iter(log.without_redundant_solvency(kept).into_iter().map(|learned| learned.rule));
+    // A sum that some function breaks is only a guess. One that all keep says what its variable really equals.
+    let is_explained = |term: TermId| {
+        kept.iter().any(|rule| {
+            matches!(&rule.0, Form::Comparison(sum) if sum.operator == Operator::Equal && sum.terms().any(|it| it == term))
+        })
+    };
+    let mut guessed = log.near_rules(terms);
+    guessed.retain(|rule| !matches!(&rule.0, Form::Comparison(sum) if is_explained(sum.left)));
+    let rules = kept.into_iter().map(|rule| (rule, true)).chain(guessed.into_iter().map(|rule| (rule, false)));
     let mut sums = Vec::from_iter(rules.filter_map(|(rule, is_kept)| {
         let Form::Comparison(comparison) = rule.0 else { return None };
         let changes = comparison.changes(observed)?;
@@ -69,49 +75,19 @@ pub(super) fn books(terms: &Terms, survey: &Survey<'_>, example: &Run) -> Option
             signed(*right, number)
         )
     });
-    let text = Some(Vec::from_iter(parts).join("; ")).filter(|text| !text.is_empty())?;
+    let parts = Vec::from_iter(parts);
+    let surprise = sums.first().filter(|(_, (left, right))| left != right).map(|_| parts[0].clone());
+    let text = Some(parts.join("; ")).filter(|text| !text.is_empty())?;
     let can_be_stated = |comparison: &&Comparison| {
         comparison.holds(&observed.after) == Some(true)
             && comparison.terms().all(|term| terms.get(term).fits_annotation)
     };
     let conditions = sums.iter().map(|(comparison, _)| comparison).filter(can_be_stated).map(|it| it.text(terms));
-    Some(Fact::new(Topic::Books, text, vec![example.shown()]).stating("if_succeeds", " && ", conditions))
-}
-
-/// What the most similar function always changes and the example does not.
-pub(super) fn unlike(terms: &Terms, survey: &Survey<'_>, example: &Run) -> Option<Fact> {
-    let observed = example.observed.as_ref()?;
-    let mut siblings = BTreeMap::<&str, BTreeSet<TermId>>::new();
-    let mut alike = BTreeSet::new();
-    for call in survey.log.calls().iter().filter(|call| call.before.is_some() && call.function != observed.function) {
-        let changed = call.changed.iter().copied().filter(|term| terms.get(*term).is_stored());
-        let always = siblings.entry(&call.function).or_insert_with(|| changed.collect());
-        always.retain(|term| call.changed.contains(term));
-        if !call.effects.is_disjoint(&observed.effects) && !is_opposite(terms, call, observed) {
-            alike.insert(call.function.as_str());
-        }
-    }
-    let shared = |always: &BTreeSet<TermId>| always.intersection(&observed.changed).count();
-    siblings.retain(|function, always| !function.contains('.') && shared(always) > 0);
-    let name = |signature: &str| format!("`{}`", signature.split('(').next().unwrap_or_default());
-
-    siblings.retain(|function, _| alike.contains(function));
-    let nearest = siblings.iter().max_by_key(|(_, always)| (shared(always), std::cmp::Reverse(always.len())));
-    let (function, always) = nearest.filter(|(_, always)| 2 * shared(always) >= always.len())?;
-    let missing = always.difference(&observed.changed).take(MAX_MISSING);
-    let missing = Vec::from_iter(missing.map(|term| format!("`{}`", terms.entry_text(*term))));
-    let text = format!("{}, it leaves {} unchanged", name(function), joined(&missing));
-    (!missing.is_empty()).then(|| Fact::new(Topic::Unlike, text, vec![example.shown()]))
-}
-
-/// Whether one call raises a number that the other lowers, and the two change no number alike.
-fn is_opposite(terms: &Terms, one: &ObservedCall, other: &ObservedCall) -> bool {
-    let directions = |call: &ObservedCall| {
-        let numbers = call.writes.iter().filter(|write| terms.get(write.cell.term).sort() == Sort::Number);
-        BTreeSet::from_iter(numbers.map(|write| (write.cell.term, write.new > write.old)))
-    };
-    let (ours, theirs) = (directions(one), directions(other));
-    ours.is_disjoint(&theirs) && ours.iter().any(|(term, rises)| theirs.contains(&(*term, !rises)))
+    Some(Fact::new(Topic::Books, text, vec![example.shown()]).surprising(surprise).stating(
+        "if_succeeds",
+        " && ",
+        conditions,
+    ))
 }
 
 /// The effects of a call that runs other lines of the function.

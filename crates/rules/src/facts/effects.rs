@@ -23,7 +23,7 @@ const MAX_EVENTS: usize = 2;
 /// From here on, the change of a number is easier to read than its new value.
 const MAX_READ_AT_A_GLANCE: u64 = 10_000;
 /// A stored number that is at most this far ahead of the clock is shown as a time: a hundred years.
-const MAX_AHEAD: u64 = 36_500 * EnvStep::DAY;
+pub(super) const MAX_AHEAD: u64 = 36_500 * EnvStep::DAY;
 
 pub(super) fn signed(change: Amount, text: impl FnOnce(U256) -> String) -> String {
     format!("{}{}", if change.is_negative() { "−" } else { "+" }, text(magnitude(change)))
@@ -233,5 +233,10 @@ pub(super) fn again(replayer: &mut Replayer<'_>, example: &Run) -> Option<Fact> 
         true if moves_the_same => "succeeds, and moves the same again".to_owned(),
         true => format!("succeeds, and {}", in_brief(replayer, &second)),
     };
-    Some(Fact::new(Topic::Again, text, vec![second.shown()]))
+    // A payout that changes no variable can go on until nothing is left.
+    let contract = replayer.reader.account;
+    let pays = second.ledger.entries().any(|(_, account, change)| account == contract && change.is_negative());
+    let is_unrecorded = moves_the_same && pays && second.writes().is_empty() && !example.writes().is_empty();
+    let surprise = is_unrecorded.then(|| "a second call pays the same again, and records nothing".to_owned());
+    Some(Fact::new(Topic::Again, text, vec![second.shown()]).surprising(surprise))
 }

@@ -130,7 +130,6 @@ fn in_world(world: &Explored, question: &Question<'_>) -> Facts {
         }
     }
     facts.facts.extend(books::books(&terms, &survey, &example));
-    facts.facts.extend(books::unlike(&terms, &survey, &example));
 
     let mut unshown = BTreeSet::from_iter(passing.iter().flat_map(|run| &run.lines - &example.lines));
     let others = passing.into_iter().filter(|run| !run.lines.is_subset(&example.lines));
@@ -189,15 +188,14 @@ fn compared(replayer: &mut Replayer<'_>, example: &Run, question: &Question<'_>)
         let old = old_facts.extract_if(.., |old| old.topic == fact.topic).next();
         fact.before = Some(old.map_or_else(|| NOTHING.to_owned(), |old| old.text)).filter(|old| *old != fact.text);
     }
-    let gone = old_facts
-        .into_iter()
-        .filter(|old| matches!(old.topic, Topic::Moves | Topic::Sets | Topic::Clears | Topic::Emits));
-    facts.extend(
-        gone.map(|old| Fact {
-            before: Some(old.text),
-            ..Fact::new(old.topic, NOTHING.to_owned(), vec![example.shown()])
-        }),
-    );
+    facts.extend(old_facts.into_iter().filter_map(|old| {
+        let text = match old.topic {
+            Topic::Moves | Topic::Sets | Topic::Clears | Topic::Emits => NOTHING,
+            Topic::When if old.runs.iter().any(|run| !run.succeeds) => "succeeds at any time",
+            _ => return None,
+        };
+        Some(Fact { before: Some(old.text), ..Fact::new(old.topic, text.to_owned(), vec![example.shown()]) })
+    }));
     facts
 }
 

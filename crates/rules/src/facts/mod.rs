@@ -12,6 +12,7 @@ mod model;
 mod names;
 mod region;
 mod replayer;
+mod surprises;
 mod survey;
 mod switches;
 mod time;

@@ -7,6 +7,8 @@ use std::{fmt::Write, sync::Arc};
 
 /// The most characters of a summary.
 const MAX_SUMMARY: usize = 120;
+/// The most statements that lead the facts of a function.
+const MAX_LEAD: usize = 3;
 
 /// What a fact is about, in the order in which facts are shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,7 +27,6 @@ pub enum Topic {
     Clears,
     Books,
     Again,
-    Unlike,
     /// Another path through the function.
     Also,
     Emits,
@@ -46,7 +47,6 @@ impl Topic {
             Self::Clears => "clears",
             Self::Books => "books",
             Self::Again => "again",
-            Self::Unlike => "unlike",
             Self::Also => "also",
             Self::Emits => "emits",
         }
@@ -72,11 +72,17 @@ pub struct Fact {
     pub annotation: Option<String>,
     /// The same fact on the baseline, if it differs there.
     pub before: Option<String>,
+    /// What a reviewer should confirm about it, since it is often a mistake: ``anyone can clear bob's `requests[1]` ``.
+    pub surprise: Option<String>,
 }
 
 impl Fact {
     pub(super) fn new(topic: Topic, text: String, runs: Vec<FactRun>) -> Self {
-        Self { topic, text, runs, annotation: None, before: None }
+        Self { topic, text, runs, annotation: None, before: None, surprise: None }
+    }
+
+    pub(super) fn surprising(self, surprise: Option<String>) -> Self {
+        Self { surprise, ..self }
     }
 
     /// Adds an annotation that joins these conditions, if there are any.
@@ -84,6 +90,11 @@ impl Fact {
         let conditions = Vec::from_iter(conditions);
         let annotation = (!conditions.is_empty()).then(|| format!("#{keyword} {};", conditions.join(joiner)));
         Self { annotation, ..self }
+    }
+
+    /// Its topic, its text and that of the baseline.
+    fn with_topic(&self) -> String {
+        format!("{}: {}", self.topic.name(), self.with_change())
     }
 
     /// Its text, followed by that of the baseline.
@@ -136,15 +147,32 @@ impl Facts {
         self.facts.iter().any(|fact| fact.before.is_some())
     }
 
-    /// One short line of plain text: the changed facts, or else the main effects. `None` without facts.
-    pub fn summary(&self) -> Option<String> {
-        let main = [Topic::Blocked, Topic::Moves, Topic::Returns, Topic::Sets, Topic::Clears, Topic::Who];
-        let mut shown = Vec::from_iter(self.facts.iter().filter(|fact| fact.before.is_some()));
+    /// What a reviewer should confirm first.
+    pub fn surprises(&self) -> impl Iterator<Item = &str> {
+        self.facts.iter().filter_map(|fact| fact.surprise.as_deref()).take(MAX_LEAD)
+    }
+
+    /// The few statements to read first: what an edit has changed and what is surprising, or else the main effects.
+    pub fn lead(&self) -> Vec<String> {
+        let notable = self.facts.iter().filter_map(|fact| match (&fact.surprise, &fact.before) {
+            (Some(surprise), Some(before)) => Some(format!("{surprise} (was: {before})")),
+            (Some(surprise), None) => Some(surprise.clone()),
+            (None, Some(_)) => Some(fact.with_topic()),
+            (None, None) => None,
+        });
+        let mut lead = Vec::from_iter(notable);
         if !self.has_changes() {
-            shown.extend(main.iter().flat_map(|topic| self.facts.iter().filter(move |fact| fact.topic == *topic)));
+            let main = [Topic::Blocked, Topic::Moves, Topic::Returns, Topic::Sets, Topic::Clears, Topic::Who];
+            let plain = |topic| self.facts.iter().find(|fact| fact.topic == topic && fact.surprise.is_none());
+            lead.extend(main.into_iter().filter_map(plain).map(Fact::with_topic));
         }
-        let parts = Vec::from_iter(shown.iter().map(|fact| format!("{}: {}", fact.topic.name(), fact.with_change())));
-        let line = parts.join(" · ").replace('`', "");
+        lead.truncate(MAX_LEAD);
+        lead
+    }
+
+    /// The [lead](Self::lead) as one short line of plain text. `None` without facts.
+    pub fn summary(&self) -> Option<String> {
+        let line = self.lead().join(" · ").replace('`', "");
         match line.char_indices().nth(MAX_SUMMARY) {
             Some((end, _)) => Some(format!("{}…", line[..end].trim_end())),
             None => (!line.is_empty()).then_some(line),
@@ -153,14 +181,31 @@ impl Facts {
 
     /// A heading, and an indented line for each fact.
     pub fn to_text(&self, file: &str) -> String {
-        let mut text = format!("{file}:{}: {}.{}\n", self.line(), self.harness.compiled().name, self.function());
+        let mut text = self.heading(file);
         let example = (!self.call.is_empty()).then(|| ("example", self.example()));
         let facts = self.facts.iter().map(|fact| (fact.topic.name(), fact.with_change()));
         let left_out = (!self.left_out.is_empty()).then(|| ("left out", self.left_out.join("; ")));
-        for (label, line) in example.into_iter().chain(facts).chain(left_out) {
+        let surprises = self.surprises().map(|surprise| ("confirm", surprise.to_owned()));
+        for (label, line) in surprises.chain(example).chain(facts).chain(left_out) {
             let _ = writeln!(text, "  {label:<8} {}", line.replace('`', ""));
         }
         text
+    }
+
+    /// A heading, and an indented line for each statement of the [lead](Self::lead).
+    pub fn to_brief_text(&self, file: &str) -> String {
+        let lead = if self.facts.is_empty() { self.left_out.clone() } else { self.lead() };
+        let lines = lead.into_iter().map(|line| format!("  {}\n", line.replace('`', "")));
+        std::iter::once(self.heading(file)).chain(lines).collect()
+    }
+
+    /// `Contract.function`.
+    pub fn qualified_name(&self) -> String {
+        format!("{}.{}", self.harness.compiled().name, self.function())
+    }
+
+    fn heading(&self, file: &str) -> String {
+        format!("{file}:{}: {}\n", self.line(), self.qualified_name())
     }
 
     pub fn to_json(&self, file: &str) -> Value {
@@ -180,6 +225,7 @@ impl Facts {
             "contract": self.harness.compiled().name,
             "function": self.function(),
             "example": self.example(),
+            "confirm": Vec::from_iter(self.surprises()),
             "facts": Vec::from_iter(facts),
             "left_out": self.left_out,
         })

@@ -28,6 +28,7 @@ pub(super) fn while_switched(replayer: &mut Replayer<'_>, example: &Run) -> Opti
         .filter(|call| table.function(**call).inputs.iter().all(|it| it.ty == Type::Bool));
     let owners = [harness.test_address(), World::owner()].into_iter().chain(harness.senders());
     let (mut parts, mut runs, mut conditions) = (Vec::new(), Vec::new(), Vec::new());
+    let mut surprise = None;
     for function in functions {
         let thrown = owners.clone().find_map(|owner| {
             let mut switch = Transaction::with_nothing(*function, owner, table);
@@ -47,9 +48,12 @@ pub(super) fn while_switched(replayer: &mut Replayer<'_>, example: &Run) -> Opti
         let (name, is_on) = (names.cell(&flag.cell, flag.new).text, !flag.new.is_zero());
         let end = if run.succeeded() { "still succeeds".to_owned() } else { format!("reverts{}", names.reason(&run)) };
         parts.push(format!("`{name}` is {is_on}, it {end}"));
+        if run.succeeded() && run.ledger.entries().next().is_some() {
+            surprise.get_or_insert_with(|| format!("it moves assets while `{name}` is {is_on}"));
+        }
         conditions.extend((!run.succeeded()).then(|| if is_on { name } else { format!("!{name}") }));
         runs.push(run.shown());
     }
-    (!parts.is_empty())
-        .then(|| Fact::new(Topic::While, parts.join("; while "), runs).stating("reverts_if", " || ", conditions))
+    let fact = Fact::new(Topic::While, parts.join("; while "), runs).surprising(surprise);
+    (!parts.is_empty()).then(|| fact.stating("reverts_if", " || ", conditions))
 }

@@ -1,6 +1,7 @@
 //! When the call of an example succeeds: its wait is varied up to the exact second at which it starts to revert.
 
 use super::{
+    effects::MAX_AHEAD,
     model::{Fact, Topic},
     names::{Named, Names},
     replayer::{Replayer, Run},
@@ -14,6 +15,8 @@ use bellwether_world::input::{EnvStep, Transaction, print::duration};
 const LONGEST: u64 = 3_650 * EnvStep::DAY;
 /// A period that code adds to a time is a multiple of this.
 const MINUTE: u64 = 60;
+/// A smaller number is more likely an amount than a time. It is in 2001.
+const EARLIEST: u64 = 1_000_000_000;
 
 /// Two runs one second apart, of which one succeeds.
 struct Boundary {
@@ -28,9 +31,7 @@ pub(super) fn when(replayer: &mut Replayer<'_>, example: &Run) -> Option<Fact> {
         return None;
     }
     let [opens, closes] = [0, LONGEST.max(wait)].map(|far| boundary(replayer, example, far));
-    // That a plain setter works at any time is no news.
-    let is_alone = example.sequence.transactions.len() == 1 && example.ledger.entries().next().is_none();
-    if is_alone && opens.is_none() && closes.is_none() {
+    if opens.is_none() && closes.is_none() && !uses_stored_time(Names { reader: &replayer.reader, run: example }) {
         return None;
     }
     let ends = [(&opens, 0), (&closes, LONGEST)]
@@ -53,6 +54,12 @@ pub(super) fn when(replayer: &mut Replayer<'_>, example: &Run) -> Option<Fact> {
     }
     runs.sort_by_key(|run| run.succeeds);
     Some(Fact::new(Topic::When, parts.join("; "), runs).stating("reverts_if", " || ", conditions))
+}
+
+/// Whether the call reads or clears a number that looks like a time. Only then is it news that it works at any time.
+fn uses_stored_time(names: Names<'_>) -> bool {
+    let times = U256::from(EARLIEST)..=U256::from(names.run.call.moment.timestamp.saturating_add(MAX_AHEAD));
+    names.stored(Sort::Number).any(|number| times.contains(&number.value))
 }
 
 fn waiting(seconds: u64) -> impl Fn(&mut Transaction) -> bool {

@@ -43,7 +43,7 @@ pub(super) fn offers(
     inequalities.extend(totals.map(|total| Comparison { operator: Operator::AtMost, ..total }));
     let mut learned = log.rules(build, terms);
     learned.extend(log.comparisons(terms, inequalities));
-    learned.retain(|learned| log.is_readable_from_start(&learned.rule));
+    learned.retain(|learned| log.is_always_readable(terms, &learned.rule));
     // Two debts say more than one, and a variable is cheaper to read than a sum.
     learned.sort_by_key(|learned| match &learned.rule.0 {
         Form::Comparison(comparison) => {

@@ -54,8 +54,8 @@ impl Price {
         function: &str,
     ) -> bool {
         let [old, new] = states.map(|state| reader.view(state, call.moment, reader.account, self.calldata.clone()));
-        let Some(old) = old else { return true };
-        let Some(new) = new else { return false };
+        // The annotation could not be evaluated where the view reverts.
+        let Some((old, new)) = old.zip(new) else { return false };
         if new > old {
             self.checks += 1;
             self.functions.insert(function.to_owned());

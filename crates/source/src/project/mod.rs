@@ -48,6 +48,7 @@ mod regular_file;
 mod remappings;
 mod root;
 mod rules;
+mod runner;
 #[cfg(test)]
 mod sample_settings;
 mod settings;
@@ -170,9 +171,12 @@ impl Project {
             return Err(ProjectError::Missing { path });
         }
         let root = Self::find_root(&path, workspace);
-        let mut project = Self::load_with(&root, workspace, settings)?;
         let in_workspace = workspace.is_some_and(|workspace| path.starts_with(absolute(workspace)));
-        if path.is_file() && path.extension().is_some_and(|it| it == "sol") && !in_workspace && !root::is_root(&root) {
+        let is_solidity = path.is_file() && path.extension().is_some_and(|it| it == "sol");
+        let is_lone = is_solidity && !in_workspace && !root::is_root(&root);
+        let root = root::of_lone_test(&path).filter(|_| is_lone).unwrap_or(&root);
+        let mut project = Self::load_with(root, workspace, settings)?;
+        if is_lone {
             project.sources = vec![path];
         }
         Ok(project)

@@ -85,6 +85,12 @@ pub(super) fn find_root(path: &Path, workspace: Option<&Path>) -> PathBuf {
     found.map(Path::to_path_buf).or(workspace).unwrap_or_else(|| start.to_path_buf())
 }
 
+/// The folder of the lone file for which a test was generated, if `path` is such a test. The test imports from there.
+pub(super) fn of_lone_test(path: &Path) -> Option<&Path> {
+    let is_generated = path.to_string_lossy().ends_with(".bellwether.t.sol");
+    path.parent().filter(|folder| is_generated && folder.ends_with("test"))?.parent()
+}
+
 /// The sorted roots of all projects below a folder. Skips nested projects, and hidden, dependency and build folders.
 /// Empty if the folder is itself a root.
 pub(super) fn projects_under(folder: &Path) -> Vec<PathBuf> {

@@ -16,14 +16,14 @@ use std::collections::BTreeSet;
 /// Solidity's own names, apart from those of integer and bytes types.
 const GLOBALS: &str = "abi addmod blobhash block blockhash bool ecrecover gasleft keccak256 msg mulmod now ripemd160 sha256 string super this tx";
 
-/// The syntax errors and unknown names, each with the span of its annotation. A name counts as unknown only if neither the code
+/// The syntax errors, near misses and unknown names, each with the span of its annotation. A name counts as unknown only if neither the code
 /// nor its imports have that word: solc decides what is visible.
 pub fn annotation_mistakes<'a>(source: &'a str, imported: impl IntoIterator<Item = &'a str>) -> Vec<(Span, String)> {
     let mut annotations = Vec::new();
     for block in blocks(source) {
-        annotations.extend(scan(&block).into_iter().filter_map(|(span, found)| match found {
-            Found::Annotation(parsed) => Some((span, block.anchor as usize, parsed.kind)),
-            Found::NearMiss(_) => None,
+        annotations.extend(scan(&block).into_iter().map(|(span, found)| match found {
+            Found::Annotation(parsed) => (span, block.anchor as usize, parsed.kind),
+            Found::NearMiss(miss) => (span, block.anchor as usize, Kind::Invalid(miss.message)),
         }));
     }
     if annotations.is_empty() {
@@ -40,15 +40,22 @@ pub fn annotation_mistakes<'a>(source: &'a str, imported: impl IntoIterator<Item
         if let Kind::Invalid(message) = kind {
             return Some((*span, message.clone()));
         }
-        let name = kind
-            .all_parts()
-            .into_iter()
-            .filter(|it| !it.is_conversion())
-            .filter_map(Expression::name)
-            .find(|it| !is_known(it))?;
-        let names = visible.names(*anchor);
-        let near = suggestion(name, names.iter().map(|it| it.name).chain(BUILT_INS.iter().map(|it| it.0)));
-        Some((*span, format!("`{name}` is not declared{near}")))
+        let describe = |part: &Expression| match part {
+            // Some members are built in, so only one that is close to a declared member counts as misspelt.
+            Expression::Member(base, member) if !is_known(member) => {
+                let members = visible.members(*anchor, &base.to_string());
+                let near = suggestion(member, members.iter().map(|it| it.name));
+                let is_misspelt = !near.is_empty() && members.iter().all(|it| it.name != member);
+                is_misspelt.then(|| format!("`{member}` is not a member of `{base}`{near}"))
+            }
+            _ => {
+                let name = part.name().filter(|name| !part.is_conversion() && !is_known(name))?;
+                let names = visible.names(*anchor);
+                let near = suggestion(name, names.iter().map(|it| it.name).chain(BUILT_INS.iter().map(|it| it.0)));
+                Some(format!("`{name}` is not declared{near}"))
+            }
+        };
+        Some((*span, kind.all_parts().into_iter().find_map(describe)?))
     };
     annotations.iter().filter_map(mistake).collect()
 }
@@ -90,7 +97,8 @@ mod tests {
     use proptest::prelude::*;
 
     fn marked(comment: &str) -> Vec<(String, String)> {
-        let source = format!("{comment}\ncontract A is Base {{ uint256 total; }}");
+        let source =
+            format!("{comment}\ncontract A is Base {{ uint256 total; struct Tab {{ uint256 amount; }} Tab[] tabs; }}");
         let mistakes = annotation_mistakes(&source, ["contract Base { uint256 cap; }"]).into_iter();
         mistakes.map(|(span, error)| (wrong_word(&source, span, &error).text(&source).to_owned(), error)).collect()
     }
@@ -99,12 +107,23 @@ mod tests {
     fn a_mistake_is_marked_at_its_word() {
         for (comment, word, error) in [
             ("/// #invariant 0 < totl;", "totl", "`totl` is not declared; did you mean `total`?"),
+            (
+                "/// #invariant sum(tabs.amout) > 0;",
+                "amout",
+                "`amout` is not a member of `tabs`; did you mean `amount`?",
+            ),
             ("/// #invariant total > 0", "0", "expected `;` at its end"),
             ("/// #invariant total > 0\n/// @notice", "0", "expected `;` before `@`"),
             ("/// #invariant total > );", ")", "expected an expression before `)`"),
         ] {
             assert_eq!(marked(comment), [(word.to_owned(), error.to_owned())]);
         }
+    }
+
+    #[test]
+    fn a_misspelt_keyword_is_marked() {
+        let marks = marked("/// #invarient total > 0;");
+        assert!(matches!(&marks[..], [(_, error)] if error.contains("#invariant")), "{marks:?}");
     }
 
     #[test]

@@ -164,7 +164,7 @@ contract Pass {
     let repository = Repository::of(&[("src/Pass.sol", pass)]);
     repository.edit("src/Pass.sol", "limit = 1;", "limit = 2;");
     let report = report(&repository, "");
-    let mut errors = report["findings"].as_array().unwrap().iter().filter(|finding| finding["severity"] == "error");
-    assert!(errors.any(|finding| finding["oracle"] == "reentrancy" && finding["known"].is_string()), "{report:#}");
+    let mut warnings = report["findings"].as_array().unwrap().iter().filter(|finding| finding["severity"] == "warning");
+    assert!(warnings.any(|finding| finding["oracle"] == "reentrancy" && finding["known"].is_string()), "{report:#}");
     assert_eq!(report["passed"], true);
 }

@@ -63,7 +63,8 @@ const EDITING_COMMANDS: [&str; 9] = [
     "finishTest",
 ];
 /// Its other commands. `record` runs the command of that name.
-const OTHER_COMMANDS: [&str; 13] = [
+const OTHER_COMMANDS: [&str; 14] = [
+    "askForTrust",
     "pause",
     "resume",
     "clear",

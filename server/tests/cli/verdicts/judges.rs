@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-/// The JSON report on a Foundry project with one file.
+/// The JSON report on a Foundry project with one file. A panic that is not lowered is a warning.
 fn fuzz(path: &str, source: &str, executions: &str) -> Value {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join(path);
@@ -11,6 +11,7 @@ fn fuzz(path: &str, source: &str, executions: &str) -> Value {
     std::fs::write(folder.path().join("foundry.toml"), "[profile.default]\nevm_version = 'cancun'\n").unwrap();
     let output = crate::support::executable()
         .args(["fuzz", "--workers", "1", "--seed", "1", "--format", "json", "--executions", executions])
+        .arg("--oracle=compiler-check=warning")
         .current_dir(folder.path())
         .output()
         .unwrap();
@@ -28,7 +29,8 @@ fn levels<'a>(report: &'a Value, oracle: &str) -> Vec<&'a str> {
 #[test]
 fn a_test_may_leave_open_what_the_factory_initializes() {
     let wallet = "pragma solidity ^0.8.24;
-        contract Wallet { address public owner; function initialize() external { require(owner == address(0)); owner = msg.sender; } }";
+        contract Wallet { address public owner; function initialize() external { require(owner == address(0)); owner = msg.sender; }
+            uint limit; function setLimit(uint to) external { require(msg.sender == owner); limit = to; } }";
     let test = "pragma solidity ^0.8.24; import '../src/Wallet.sol';
         contract WalletTest { Wallet wallet; function setUp() public { wallet = new Wallet(); } function test_it() public { wallet.initialize(); } }";
     for (factory, code) in [("", 1), ("contract Maker { function make() external { new Wallet().initialize(); } }", 0)]
@@ -154,7 +156,7 @@ fn a_name_turns_no_oracle_off_in_silence() {
             function handOver(address next) external { admin = next; }
             function setPrice(uint next) external { require(msg.sender == admin); price = next; } }";
     let report = fuzz("src/Tickets.sol", source, "6000");
-    assert!(levels(&report, "access-control").contains(&"error"), "{report}");
+    assert!(levels(&report, "access-control").contains(&"warning"), "{report}");
     assert!(report.to_string().contains("`FeedMock` suggests a test, a mock or an example"), "{report}");
 }
 
@@ -170,4 +172,13 @@ fn an_attack_that_cannot_be_funded_is_reported() {
         contract Tap { Coin coin = new Coin(); function claim() external { coin.transfer(msg.sender, 1e18); } }";
     let report = fuzz("src/Tap.sol", source, "3000").to_string();
     assert!(report.contains("the attacks of `ether-theft` on `claim` need to raise a token balance"), "{report}");
+}
+
+#[test]
+fn a_function_that_always_fails_an_assertion_is_not_said_to_need_a_setup() {
+    let source = "contract A { uint total;
+        function add(uint8 n) external { total += n; assert(total > 1e9); total++; assert(total > 1); } }";
+    let report = fuzz("src/A.sol", source, "3000").to_string();
+    assert!(report.contains("fix the failing assertion first"), "{report}");
+    assert!(!report.contains("setUp()") && !report.contains("run longer"), "{report}");
 }

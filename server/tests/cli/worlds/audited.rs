@@ -9,6 +9,7 @@ fn warned_lines(oracle: &str, source: &str, test: &str) -> Vec<u64> {
     let project = Project::files(&[("foundry.toml", ""), ("src/A.sol", &source), ("test/A.t.sol", &test)]);
     let output = crate::support::executable()
         .args(["fuzz", "--workers=1", "--seed=1", "--executions=1500", "--format=json"])
+        .arg(format!("--oracle={oracle}=warning"))
         .current_dir(project.root())
         .output()
         .unwrap();

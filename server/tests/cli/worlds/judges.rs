@@ -17,6 +17,7 @@ fn alarms(source: &str, test: &str, executions: &str) -> Vec<String> {
     let project = Project::files(&[("foundry.toml", ""), ("src/Bank.sol", &source), ("test/Bank.t.sol", &test)]);
     let output = crate::support::executable()
         .args(["fuzz", "--contract=Bank", "--workers=1", "--seed=1", "--format=json", "--executions", executions])
+        .args(["--oracle=compiler-check=warning", "--oracle=token-standard=warning"])
         .current_dir(project.root())
         .output()
         .unwrap();

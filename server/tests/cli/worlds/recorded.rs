@@ -130,7 +130,7 @@ fn fuzz(project: &Project, executions: u64) -> String {
     run(
         project,
         &format!(
-            "fuzz --contract=Locker --workers=1 --seed=1 --executions={executions} --corpus=kept --findings=found"
+            "fuzz -v --contract=Locker --workers=1 --seed=1 --executions={executions} --corpus=kept --findings=found"
         ),
     )
     .1

@@ -241,18 +241,19 @@ fn a_call_that_always_reverts_is_a_note_until_a_real_world_shows_it() {
     let output = run(&project(source, None), &[]);
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     assert!(text.contains("always reverts in the inferred world of `C`") && !text.contains("[requirement]"), "{text}");
-    assert_eq!(verdicts(&tested(source, "c = new C(new D());", "")), ["warning requirement observed"]);
+    assert_eq!(verdicts(&tested(source, "c = new C(new D());", "")), ["information requirement observed"]);
 }
 
 #[test]
 fn a_judge_accepts_the_state_of_a_test_unless_no_transaction_can_make_it() {
     let source = "contract C { bool open; address public owner = msg.sender;
         function unlock() external { require(msg.sender == address(this) || address(0xd00d).balance > 1e40); open = true; }
-        function take() external { require(open); owner = msg.sender; } }";
+        function take() external { require(open); owner = msg.sender; }
+        function close() external { require(msg.sender == owner); open = false; } }";
     let after = |step: &str| tested(source, "c = new C();", &format!("{step}; vm.deal(address(7), 1); c.take();"));
     let reachable = after("vm.deal(address(0xd00d), 1e41); c.unlock()");
     let found = search_until(|count| findings_within(count, &reachable), |found| !found.is_empty());
-    assert_eq!(Vec::from_iter(found.iter().map(verdict)), ["error access-control observed"]);
+    assert_eq!(Vec::from_iter(found.iter().map(verdict)), ["warning access-control observed"]);
     assert_eq!(verdicts(&after("vm.prank(address(c)); c.unlock()")), NONE);
     assert_eq!(verdicts(&after("vm.store(address(c), 0, bytes32(uint(0x101)))")), NONE);
 }

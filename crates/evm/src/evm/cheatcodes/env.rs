@@ -115,7 +115,9 @@ fn ensure_not_withheld(call: &CheatCall<'_>, name: &str) -> Result<(), CheatErro
 }
 
 fn needs_trust(name: &str) -> CheatError {
-    CheatError::Unsupported(format!("`{name}` is read only in a trusted workspace; trust it, or pass --trust").into())
+    CheatError::Unsupported(
+        format!("`{name}` is read only in a trusted workspace{}", bellwether_fork::fork::TRUST_REMEDY).into(),
+    )
 }
 
 fn variable<'a>(call: &'a CheatCall<'_>, name: &str) -> Result<Cow<'a, str>, CheatError> {

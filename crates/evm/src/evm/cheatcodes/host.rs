@@ -15,8 +15,8 @@ pub(super) const FILE_GAS: u64 = 2_000;
 
 /// The test's host permissions.
 pub(super) fn access<'a>(call: &'a CheatCall<'_>) -> Result<&'a HostAccess, CheatError> {
-    const UNTRUSTED: &str = "files are read only in a trusted workspace; trust it, or pass --trust";
-    call.chain().host.as_deref().ok_or(CheatError::Unsupported(UNTRUSTED.into()))
+    let untrusted = || format!("files are read only in a trusted workspace{}", bellwether_fork::fork::TRUST_REMEDY);
+    call.chain().host.as_deref().ok_or_else(|| CheatError::Unsupported(untrusted().into()))
 }
 
 /// The resolved form of a path, if it may be read.

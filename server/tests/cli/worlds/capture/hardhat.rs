@@ -9,8 +9,6 @@ use std::{path::Path, process::Command};
 
 const TWO: &str = "hardhat@2.29.1 ethers@6.17.0 @nomicfoundation/hardhat-ethers@3.1.3 \
     @nomicfoundation/hardhat-network-helpers@1.1.2 @openzeppelin/contracts@5.1.0 solc@0.8.37";
-const THREE: &str = "hardhat@3.18.0 viem@2.58.13 @nomicfoundation/hardhat-viem@3.0.9 \
-    @nomicfoundation/hardhat-network-helpers@3.0.11 @nomicfoundation/hardhat-node-test-runner@3.1.0 solc@0.8.37";
 
 pub(super) struct Hardhat {
     pub(super) project: Project,
@@ -22,7 +20,7 @@ impl Hardhat {
     }
 
     pub(super) fn three() -> Self {
-        Self::new("v3", THREE)
+        Self::new("v3", npm::HARDHAT_3)
     }
 
     /// Records a command that has to succeed, and returns standard error.
