@@ -213,7 +213,8 @@ impl Replayed {
             saved.replay(&harness, &mut oracles, adapted, |oracles, sequence, violations| {
                 saved.identify(&build, violations, |violation| {
                     let level = project.config.level_at(violation.oracle, &violation.place.names(&build));
-                    describe(&harness, oracles, sequence.clone(), violation, level, saved.discovery)
+                    let finding = describe(&harness, oracles, sequence.clone(), violation, level, saved.discovery)?;
+                    Ok(finding.under(&project.config))
                 })
             })
         } else {

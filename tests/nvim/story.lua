@@ -114,7 +114,7 @@ local function await_status(state, words)
     return status and (status.state == state or status.state == 'quiet') and status.findings == 1
   end)
   local text = vim.g.bellwether_status
-  assert(text == 'bellwether: ' .. words .. ', 1 finding' or text == 'bellwether: quiet, 1 finding', text)
+  assert(text == 'bellwether: ' .. words .. ', 1 problem' or text == 'bellwether: quiet, 1 problem', text)
 end
 vim.cmd.Bellwether('pause')
 await_status('paused', 'paused')

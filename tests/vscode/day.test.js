@@ -5,6 +5,7 @@
 //   BELLWETHER_COMPILERS    a folder of compilers, so that none is fetched again
 //   BELLWETHER_FORGE        the executable of forge
 //   BELLWETHER_SOLC         the executable that forge compiles with
+//   BELLWETHER_HARDHAT      a node_modules with Hardhat 3 and solc
 //   BELLWETHER_TEST_CACHE   where code-server, Chromium and npm packages are kept between runs
 //   BELLWETHER_TEST_OUTPUT  where a picture of each step goes, and the logs of a run that failed
 
@@ -17,6 +18,7 @@ const { after, before, test } = require("node:test");
 const { browser: findBrowser, ripgrep } = require("./browser");
 const { Editor, LIMIT_MS, written } = require("./editor");
 const { killAll, processesOf, serversOf } = require("./processes");
+const { projectSteps } = require("./projects");
 const { Workbench } = require("./workbench");
 
 const { BELLWETHER_SERVER, BELLWETHER_COMPILERS, BELLWETHER_FORGE, BELLWETHER_SOLC, BELLWETHER_TEST_OUTPUT } = process.env;
@@ -128,7 +130,7 @@ step("the server inside the extension is found, fuzzes, and rests", async () => 
 step("a defect that is typed in and saved is underlined where it fails", async () => {
   await editor.replaceEnd(vault, MENDED, BROKEN);
   await editor.squiggle.first().waitFor();
-  await editor.statusTells(/1 finding/);
+  await editor.statusTells(/1 problem/);
   await editor.picture("2-squiggle");
 });
 
@@ -220,9 +222,12 @@ step("the light bulb writes a regression test and opens it", async () => {
   );
   await editor.tab("Vault.bellwether.t.sol", ".active").waitFor();
   await editor.lens("Run with forge").waitFor();
+  assert.equal(await editor.page.locator(".editor-group-container.active .tab.active").innerText(), "Vault.sol", "the test opens beside, without the focus");
   await editor.toast.filter({ hasText: "fails until the bug is fixed" }).getByText("Run it").waitFor();
   await editor.picture("5-test");
   await editor.command("Notifications: Clear All Notifications");
+  await editor.command("View: Join All Editor Groups");
+  await editor.tab("Vault.bellwether.t.sol").click();
 });
 
 step("the new test is live in the Testing view and in the status bar", async () => {
@@ -257,12 +262,12 @@ step("forge runs the test in a terminal, and it fails", async () => {
 step("mended and saved, the squiggle is gone", async () => {
   await editor.replaceEnd(vault, BROKEN, MENDED);
   await editor.squiggle.first().waitFor({ state: "detached" });
-  await editor.statusTells(/0 findings/);
+  await editor.statusTells(/0 problems/);
   await editor.statusSays("tests: 1 passed");
   await editor.statusSays("bellwether: quiet");
   await editor.picture("6-mended");
   await editor.command("Bellwether: Generate Regression Tests for All Findings");
-  await editor.toast.filter({ hasText: "There are no findings, so there is no test to generate." }).waitFor();
+  await editor.toast.filter({ hasText: "There are no problems, so there is no test to generate." }).waitFor();
   await editor.command("Notifications: Clear All Notifications");
 });
 
@@ -281,7 +286,7 @@ step("a server that is killed comes back at once, and shows the finding again", 
   const { pid } = await server();
   process.kill(pid, "SIGKILL");
   await server(pid);
-  await editor.statusTells(/2 findings/);
+  await editor.statusTells(/2 problems/);
   await editor.squiggle.first().waitFor();
   assert.equal(await editor.toast.count(), 0, "no message pops up");
   await editor.picture("7-back-again");
@@ -311,7 +316,7 @@ step("the menu restarts it without the wait", async () => {
 step("the menu has all that can be done now, and writes the tests of all findings", async () => {
   const test = path.join(project, "test/Vault.bellwether.t.sol");
   const said = editor.toast.filter({ hasText: "written" });
-  await editor.statusTells(/2 findings/);
+  await editor.statusTells(/2 problems/);
   await editor.menu("Generate Regression Tests for All Findings", "9-menu");
   await said.filter({ hasText: "No regression tests were written. None for a finding: test_skim_doesNotPanic in test/Vault.bellwether.t.sol already tests this." }).waitFor();
   await editor.command("Notifications: Clear All Notifications");
@@ -333,12 +338,16 @@ step("clearing asks first", async () => {
   await editor.picture("9-clear");
   await editor.page.keyboard.press("Escape");
   await dialog.waitFor({ state: "detached" });
-  await editor.statusTells(/2 findings/);
+  await editor.statusTells(/2 problems/);
 });
 
-step("it can be paused and resumed", async () => {
+step("it can be paused, stays so through a restart, and can be resumed", async () => {
   await editor.command("Bellwether: Pause Fuzzing");
   await editor.replaceEnd(vault, BROKEN, MENDED);
+  await editor.statusSays("bellwether: paused");
+  const { pid } = await server();
+  await editor.command("Bellwether: Restart Server");
+  await server(pid);
   await editor.statusSays("bellwether: paused");
   await editor.command("Bellwether: Pause Fuzzing");
   await editor.toast.filter({ hasText: "Fuzzing is paused already." }).waitFor();
@@ -396,6 +405,8 @@ step("with the window the server goes", async () => {
   await editor.close();
   await until(() => serversOf(folder).length === 0);
 });
+
+projectSteps(step, () => ({ browser, workbench, folder }), (opened) => (editor = opened));
 
 step("a server that cannot be found is told of, with help", async () => {
   const inside = path.join(workbench.extension(), "server/bellwether");

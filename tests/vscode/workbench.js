@@ -142,6 +142,9 @@ class Workbench {
       PATH: (process.env.PATH ?? "").split(path.delimiter).filter((on) => !fs.existsSync(path.join(on, "bellwether"))).join(path.delimiter),
       FOUNDRY_SOLC: solc,
       FOUNDRY_OFFLINE: "true",
+      // Neither Hardhat nor npm then sends telemetry or looks for updates.
+      CI: "true",
+      HARDHAT_DISABLE_TELEMETRY: "true",
       [VARIABLE]: folder,
     };
     const main = path.join(code, "out/server-main.js");
@@ -169,10 +172,11 @@ class Workbench {
       });
     });
     const installNeighbour = () => install(packageNeighbour(path.join(folder, "neighbour"), vsce));
-    return new Workbench({ child, port, extensions, modules, installNeighbour });
+    return new Workbench({ child, port, extensions, modules, installNeighbour, settingsFile: path.join(data, "User/settings.json") });
   }
 
-  constructor({ child, port, extensions, modules, installNeighbour }) {
+  constructor({ child, port, extensions, modules, installNeighbour, settingsFile }) {
+    this.settingsFile = settingsFile;
     this.child = child;
     this.port = port;
     this.extensions = extensions;
@@ -181,11 +185,17 @@ class Workbench {
     this.installNeighbour = installNeighbour;
   }
 
-  /** The address of a folder with one of its files open. */
-  address(folder, file) {
+  /** Changes the user's settings. */
+  configure(changes) {
+    fs.writeFileSync(this.settingsFile, JSON.stringify({ ...JSON.parse(fs.readFileSync(this.settingsFile, "utf8")), ...changes }, null, 2));
+  }
+
+  /** The address of a folder, or of a workspace file in it, with one of its files open. */
+  address(folder, file, workspace) {
     const host = `127.0.0.1:${this.port}`;
     const payload = JSON.stringify([["openFile", `vscode-remote://${host}${path.join(folder, file)}`]]);
-    return `http://${host}/?folder=${encodeURIComponent(folder)}&payload=${encodeURIComponent(payload)}`;
+    const opened = workspace === undefined ? `folder=${encodeURIComponent(folder)}` : `workspace=${encodeURIComponent(path.join(folder, workspace))}`;
+    return `http://${host}/?${opened}&payload=${encodeURIComponent(payload)}`;
   }
 
   /** Where our extension was installed. */

@@ -1,17 +1,20 @@
 // Which commands do something now: the menu offers those, and the others say why they do nothing. Pure.
 
 import type { Command } from "./commands";
-import { isRunning, type Status } from "./status";
+import { isRunning, OFF, type Status } from "./status";
 
 export interface Situation {
   status: Status;
-  /** Whether fuzzing was paused by a command. A server that has nothing left to look for is quiet, paused or not. */
+  /** Whether fuzzing was paused by a command. That outlasts a restart of the server. */
   paused: boolean;
 }
 
 /** Why a command would do nothing, as a sentence; undefined where it does something. */
 export function whyNot(command: Command, { status, paused }: Situation): string | undefined {
   const running = isRunning(status);
+  if (status.state === "off" && (command === "bellwether.pause" || command === "bellwether.resume")) {
+    return OFF;
+  }
   switch (command) {
     case "bellwether.start":
       return running || status.state === "starting" ? "The server is running already." : undefined;
@@ -35,7 +38,7 @@ export function whyNot(command: Command, { status, paused }: Situation): string 
       if (!running) {
         return NO_SERVER;
       }
-      return status.from === "server" && status.findings === 0 ? "There are no findings, so there is no test to generate." : undefined;
+      return status.from === "server" && status.findings === 0 ? "There are no problems, so there is no test to generate." : undefined;
     case "bellwether.showTargets":
       if (!running) {
         return NO_SERVER;

@@ -62,9 +62,9 @@ export class Client {
     await this.#session?.mutate(file);
   }
 
-  /** The coverage of all files; none without a server. */
-  async coverage(): Promise<FileCoverage[]> {
-    return (await this.#session?.coverage()) ?? [];
+  /** The coverage of all files by some tests, or else by the fuzzer; none without a server. */
+  async coverage(tests?: string[]): Promise<FileCoverage[]> {
+    return (await this.#session?.coverage(tests)) ?? [];
   }
 
   /** The rows of the overview; none without a server. */

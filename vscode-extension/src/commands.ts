@@ -26,6 +26,10 @@ export const COMMANDS = [
   "bellwether.showMenu",
 ] as const;
 
+/** The server's command that asks for trust. VS Code has its own page for that. */
+export const ASK_FOR_TRUST = "bellwether.askForTrust";
+export const MANAGE_TRUST = "workbench.trust.manage";
+
 export type Command = (typeof COMMANDS)[number];
 export type ServerCommand = (typeof SERVER_COMMANDS)[number];
 

@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { commands, ConfigurationTarget, Uri, window, workspace, type ExtensionContext, type TextDocument } from "vscode";
 import { whyNot, type Situation } from "./applicable";
 import { Client } from "./client";
-import { COMMANDS, isServerCommand, type Command, type ServerCommand } from "./commands";
+import { ASK_FOR_TRUST, COMMANDS, isServerCommand, MANAGE_TRUST, type Command, type ServerCommand } from "./commands";
 import { CoverageGutter } from "./coverageGutter";
 import { registerDebugger } from "./debug";
 import { findingCommands } from "./findings";
@@ -28,10 +28,13 @@ export async function activate(context: ExtensionContext): Promise<void> {
   const gutter = new CoverageGutter(context.extensionPath);
   const situation: Situation = { status: { from: "client", state: "stopped" }, paused: false };
   const view: TestView = new TestView(
-    () => started.coverage(),
+    (ids) => started.coverage(ids),
     (id) => started.runTest(id),
   );
-  const overview: OverviewView = new OverviewView({ overview: () => started.overview(), run: (command) => started.run(command) });
+  const overview: OverviewView = new OverviewView({
+    overview: () => started.overview(),
+    run: async (command) => (command.command === ASK_FOR_TRUST ? await commands.executeCommand<undefined>(MANAGE_TRUST) : await started.run(command)),
+  });
   const started: Client = new Client({
     extensionFolder: context.extensionPath,
     settingKeys: declaredKeys(manifest),
@@ -41,7 +44,10 @@ export async function activate(context: ExtensionContext): Promise<void> {
       item.update(status);
       overview.refresh();
       situation.status = status;
-      situation.paused &&= isRunning(status);
+      if (situation.paused && status.state === "running") {
+        // The output has the reason if the new server does not take it.
+        started.execute("bellwether.pause").catch(() => undefined);
+      }
       if (!isRunning(status)) {
         gutter.clear();
         view.update([]);

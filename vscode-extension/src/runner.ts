@@ -1,4 +1,4 @@
-// Forge: where it is, and how it runs one regression test. Pure; regressionTests.ts shows and starts it.
+// The tool that runs a project's Solidity tests: which one it is, where it is, and how it runs one regression test. Pure; regressionTests.ts shows and starts it.
 
 import * as path from "node:path";
 import { executableName, onPath, type Surroundings } from "./server";
@@ -24,21 +24,42 @@ export function forgeArguments(file: string, test: string): string[] {
   return ["test", "--match-path", file, "--match-test", `^${test}(\\(|$)`, "-vv"];
 }
 
+/** The same for Hardhat, as arguments of npx, which is to download nothing. */
+export function hardhatArguments(file: string, test: string): string[] {
+  return ["--no", "hardhat", "test", "solidity", file, "--grep", `^${test}(\\(|$)`];
+}
+
 /** On PATH, else where Foundry's installer puts it. */
 export function findForge(around: Pick<Surroundings, "platform" | "homeFolder" | "searchPath" | "isExecutable">): string | undefined {
   const installed = path.join(around.homeFolder, ".foundry/bin", executableName("forge", around.platform));
   return [...onPath("forge", around), installed].find((place) => around.isExecutable(place));
 }
 
-/** The nearest folder above the file, and not above `top`, that has a foundry.toml; `top` where there is none. */
-export function projectRoot(file: string, top: string, exists: (file: string) => boolean): string {
-  for (let folder = path.dirname(file); folder.startsWith(top); folder = path.dirname(folder)) {
-    if (exists(path.join(folder, "foundry.toml"))) {
-      return folder;
-    }
-    if (folder === top) {
-      break;
-    }
+/** The tool for a test file, and the folder that it runs in. */
+export interface Runner {
+  tool: "forge" | "hardhat";
+  root: string;
+  /** The title of its lens. */
+  title: string;
+}
+
+const HARDHAT_CONFIGS = ["ts", "js", "cjs", "mjs", "cts", "mts"].map((extension) => `hardhat.config.${extension}`);
+
+/** The runner of the nearest project above the file, and not above `top`. `read` gives the text of a file, if there is one. */
+export function runnerOf(file: string, top: string, read: (file: string) => string | undefined): Runner {
+  const has = (folder: string, name: string) => read(path.join(folder, name)) !== undefined;
+  const folders = ancestors(file).filter((folder) => folder.startsWith(top));
+  const root = folders.find((folder) => ["foundry.toml", ...HARDHAT_CONFIGS].some((name) => has(folder, name)));
+  if (root === undefined || has(root, "foundry.toml")) {
+    return { tool: "forge", root: root ?? top, title: "Run with forge" };
   }
-  return top;
+  const manifests = [root, ...ancestors(root)].map((folder) => read(path.join(folder, "node_modules/hardhat/package.json")));
+  const isHardhat2 = /"version":\s*"2\./.test(manifests.find((text) => text !== undefined) ?? "");
+  return isHardhat2 ? { tool: "forge", root, title: "Run with forge (Hardhat 2 runs no Solidity tests)" } : { tool: "hardhat", root, title: "Run with Hardhat" };
+}
+
+/** The folders above a path, the nearest first. */
+function ancestors(inner: string): string[] {
+  const parent = path.dirname(inner);
+  return parent === inner ? [] : [parent, ...ancestors(parent)];
 }

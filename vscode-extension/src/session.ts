@@ -3,7 +3,7 @@
 
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { createInterface } from "node:readline";
-import { commands, Uri, window, workspace, type CodeAction as EditorAction, type DebugConfiguration, type Diagnostic, type LogOutputChannel } from "vscode";
+import { commands, DiagnosticSeverity, Uri, ViewColumn, window, workspace, type CodeAction as EditorAction, type DebugConfiguration, type Diagnostic, type LogOutputChannel } from "vscode";
 import {
   CloseAction,
   CodeActionKind,
@@ -21,6 +21,8 @@ import {
   type ExecuteCommandRegistrationOptions,
   type Middleware,
   type RegistrationData,
+  type ShowDocumentParams,
+  type ShowDocumentResult,
 } from "vscode-languageclient/node";
 import { BoundCommands } from "./boundCommands";
 import { isServerCommand, type ServerCommand } from "./commands";
@@ -61,6 +63,9 @@ const LINKED_COMMANDS = ["bellwether.debug", "bellwether.keepFact"];
 
 /** The code action that writes the regression test of a finding. */
 const GENERATE_TEST = "Generate regression test";
+
+/** The command that writes the test of a change in behaviour. Its first argument is the id of the change. */
+const PIN_BEHAVIOUR = "bellwether.pinBehaviour";
 
 /** What a session needs from the extension around it. */
 export interface Surface {
@@ -191,9 +196,9 @@ export class Session {
     await this.#client.sendRequest(ExecuteCommandRequest.type, { command: "bellwether.mutate", arguments: [this.#client.code2ProtocolConverter.asUri(file)] });
   }
 
-  /** The coverage of all files. */
-  async coverage(): Promise<FileCoverage[]> {
-    const files: unknown = await this.#client.sendRequest(COVERAGE, {});
+  /** The coverage of all files by some tests, or else by the fuzzer. */
+  async coverage(tests?: string[]): Promise<FileCoverage[]> {
+    const files: unknown = await this.#client.sendRequest(COVERAGE, { tests });
     return Array.isArray(files) ? files.map(parseFileCoverage).filter((file) => file !== undefined) : [];
   }
 
@@ -225,38 +230,47 @@ export class Session {
     return this.#client.sendRequest(DEBUG_CONFIGURATION, target);
   }
 
-  /** Writes the regression test of each finding that is shown, and saves it. One after the other: a test may go into the file of the one before. */
+  /** Writes the regression test of each finding and broken rule that is shown, and saves it. One after the other: a test may go into the file of the one before. */
   async generateTests(): Promise<Outcome[]> {
-    const shown: [Uri, Diagnostic, string][] = [];
+    const shown: [Uri, Diagnostic][] = [];
     this.#client.diagnostics?.forEach((uri, diagnostics) => {
-      for (const diagnostic of diagnostics) {
-        const id = findingOf(diagnostic);
-        // A generated test that fails needs no other.
-        if (id !== undefined && !uri.path.endsWith(".bellwether.t.sol")) {
-          shown.push([uri, diagnostic, id]);
+      // A generated test that fails needs no other.
+      for (const diagnostic of uri.path.endsWith(".bellwether.t.sol") ? [] : diagnostics) {
+        if (findingOf(diagnostic) !== undefined || isWarningAboutEdit(diagnostic)) {
+          shown.push([uri, diagnostic]);
         }
       }
     });
     const outcomes: Outcome[] = [];
-    for (const [uri, diagnostic, id] of shown) {
-      outcomes.push(await this.#generateTest(uri, diagnostic, id));
+    for (const [uri, diagnostic] of shown) {
+      outcomes.push(await this.#generateTest(uri, diagnostic));
     }
     return outcomes;
   }
 
-  async #generateTest(uri: Uri, diagnostic: Diagnostic, id: string): Promise<Outcome> {
+  /** The action that writes the test of a diagnostic, once it is resolved. */
+  async #testAction(uri: Uri, diagnostic: Diagnostic): Promise<CodeAction | undefined> {
     const toProtocol = this.#client.code2ProtocolConverter;
-    const actions = await this.#client.sendRequest(CodeActionRequest.type, {
+    const offered = await this.#client.sendRequest(CodeActionRequest.type, {
       textDocument: { uri: toProtocol.asUri(uri) },
       range: toProtocol.asRange(diagnostic.range),
       context: { diagnostics: [toProtocol.asDiagnostic(diagnostic)], only: [CodeActionKind.QuickFix] },
     });
-    // The server offers the actions of all findings on these lines.
-    const action = actions?.find(
-      (it): it is CodeAction => !Command.is(it) && it.title === GENERATE_TEST && it.diagnostics?.some(({ data }) => data === id) === true,
-    );
+    // The server offers the actions of all problems on these lines.
+    const actions = offered?.filter((it): it is CodeAction => !Command.is(it)) ?? [];
+    const id = findingOf(diagnostic);
+    if (id !== undefined) {
+      return actions.find(({ title, diagnostics }) => title === GENERATE_TEST && diagnostics?.some(({ data }) => data === id) === true);
+    }
+    const pin = actions.find(({ command, diagnostics }) => command?.command === PIN_BEHAVIOUR && diagnostics?.[0]?.message === diagnostic.message);
+    const change: unknown = pin?.command?.arguments?.[0];
+    return pin && { title: pin.title, data: { change } };
+  }
+
+  async #generateTest(uri: Uri, diagnostic: Diagnostic): Promise<Outcome> {
+    const action = await this.#testAction(uri, diagnostic);
     if (action === undefined) {
-      return { refused: "it is no longer there" };
+      return { refused: "it is gone, or no test can show it" };
     }
     let resolved = action;
     if (action.data !== undefined) {
@@ -346,6 +360,7 @@ export class Session {
       synchronize: { configurationSection: SECTION },
       middleware: {
         workspace: this.#configurationMiddleware(),
+        window: { showDocument: (params, token, next) => (params.takeFocus === false ? this.#showBeside(params) : next(params, token)) },
         handleDiagnostics: (uri, diagnostics, next) => this.#compilerErrors.handle(uri, diagnostics, next),
         provideCodeActions: async (document, range, context, token, next) => {
           const actions = await next(document, range, context, token);
@@ -364,6 +379,19 @@ export class Session {
         closed: () => ({ action: CloseAction.DoNotRestart, handled: true, message: "The connection to the server was closed." }),
       },
     };
+  }
+
+  /** In the same editor group, a document would take the keys that the user is typing. */
+  async #showBeside({ uri, selection }: ShowDocumentParams): Promise<ShowDocumentResult> {
+    const toEditor = this.#client.protocol2CodeConverter;
+    const file = toEditor.asUri(uri);
+    const visible = window.visibleTextEditors.find(({ document }) => document.uri.toString() === file.toString());
+    if (visible !== undefined && visible === window.activeTextEditor) {
+      return { success: true };
+    }
+    const place = selection === undefined ? {} : { selection: toEditor.asRange(selection) };
+    await window.showTextDocument(file, { viewColumn: visible?.viewColumn ?? ViewColumn.Beside, preserveFocus: true, ...place });
+    return { success: true };
   }
 
   /** Changes the action itself, since the language client resolves only its own objects. */
@@ -396,6 +424,11 @@ export class Session {
     const uri = scope === undefined ? undefined : Uri.parse(scope);
     return chosenSettings(this.#surface.settingKeys, workspace.getConfiguration(SECTION, uri));
   }
+}
+
+/** Whether a diagnostic says that an edit breaks a rule or opens access. One with related information points to a finding, which has the test. */
+function isWarningAboutEdit({ code, severity, relatedInformation }: Diagnostic): boolean {
+  return code === "behaviour" && severity === DiagnosticSeverity.Warning && relatedInformation === undefined;
 }
 
 /** The id of the finding that a diagnostic shows; other diagnostics have none. */

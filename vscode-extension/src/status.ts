@@ -3,7 +3,9 @@
 
 export const STATUS_NOTIFICATION = "bellwether/status";
 
-const STATES = ["compiling", "fuzzing", "quiet", "paused", "error"] as const;
+export const OFF = "Fuzzing is off. Change the setting bellwether.run to switch it on.";
+
+const STATES = ["compiling", "fuzzing", "quiet", "paused", "error", "off"] as const;
 
 /** How what the last save made worth reaching stands, in lines. */
 export interface Targets {
@@ -30,6 +32,8 @@ export interface ServerStatus {
   /** An older server does not say. */
   hasAcceptedBehaviour?: boolean;
   tests?: TestCounts;
+  /** What keeps tests from running. */
+  obstacles?: string[];
   targets?: Targets;
   message?: string;
 }
@@ -53,7 +57,7 @@ export function parseServerStatus(params: unknown): ServerStatus | undefined {
   if (typeof params !== "object" || params === null) {
     return undefined;
   }
-  const { state, contracts, notFuzzed, executionsPerSecond, findings, listedFindings, hasAcceptedBehaviour, tests, targets, message } = params as Record<string, unknown>;
+  const { state, contracts, notFuzzed, executionsPerSecond, findings, listedFindings, hasAcceptedBehaviour, tests, obstacles, targets, message } = params as Record<string, unknown>;
   const known = STATES.find((name) => name === state);
   if (known === undefined || !isCount(contracts) || !isCount(executionsPerSecond) || !isCount(findings)) {
     return undefined;
@@ -67,6 +71,7 @@ export function parseServerStatus(params: unknown): ServerStatus | undefined {
     ...(isCount(listedFindings) ? { listedFindings } : {}),
     ...(typeof hasAcceptedBehaviour === "boolean" ? { hasAcceptedBehaviour } : {}),
     ...(areTestCounts(tests) ? { tests } : {}),
+    ...(Array.isArray(obstacles) ? { obstacles: obstacles.map(String) } : {}),
     ...(areTargets(targets) ? { targets } : {}),
     ...(typeof message === "string" ? { message } : {}),
   };
@@ -106,7 +111,7 @@ function grouped(value: number): string {
 function headline(status: Status): string {
   switch (status.state) {
     case "fuzzing":
-      return `: fuzzing ${fuzzedContracts(status)}`;
+      return status.contracts + (status.notFuzzed ?? 0) === 0 ? ": fuzzing" : `: fuzzing ${fuzzedContracts(status)}`;
     case "quiet":
       return (status.notFuzzed ?? 0) === 0 ? ": quiet" : `: quiet, fuzzed ${fuzzedContracts(status)}`;
     case "running":
@@ -120,14 +125,15 @@ function headline(status: Status): string {
   }
 }
 
-/** `2 findings`, `tests: 13 failed, 40 passed`. */
-function results({ findings, listedFindings = findings, tests }: ServerStatus): string[] {
+/** `2 problems`, `tests: 13 failed, 40 passed, 2 not run (does not compile)`. */
+function results({ findings, listedFindings = findings, tests, obstacles = [] }: ServerStatus): string[] {
   const verbs = { failed: "failed", passed: "passed", notRun: "not run", pending: "pending" } as const;
   const counts = Object.entries(verbs).flatMap(([state, verb]) => {
     const count = tests?.[state as keyof typeof verbs] ?? 0;
-    return count === 0 ? [] : [`${grouped(count)} ${verb}`];
+    const why = state === "notRun" && obstacles.length > 0 ? ` (${obstacles.join(", ")})` : "";
+    return count === 0 ? [] : [`${grouped(count)} ${verb}${why}`];
   });
-  return [...(listedFindings === 0 ? [] : [counted(listedFindings, "finding")]), ...(counts.length === 0 ? [] : [`tests: ${counts.join(", ")}`])];
+  return [...(listedFindings === 0 ? [] : [counted(listedFindings, "problem")]), ...(counts.length === 0 ? [] : [`tests: ${counts.join(", ")}`])];
 }
 
 function clientLines(status: Extract<Status, { from: "client" }>): string[] {
@@ -148,12 +154,12 @@ function clientLines(status: Extract<Status, { from: "client" }>): string[] {
 }
 
 function serverLines(status: ServerStatus): string[] {
-  const lines = [counted(status.listedFindings ?? status.findings, "finding")];
+  const lines = [counted(status.listedFindings ?? status.findings, "problem")];
   if (status.state === "fuzzing") {
     lines.unshift(`${grouped(status.executionsPerSecond)} transactions per second`);
   }
-  if (status.targets !== undefined) {
-    lines.push(targetsLine(status.targets));
+  if (status.state === "off") {
+    lines.unshift(OFF);
   }
   if (status.message !== undefined) {
     lines.unshift(status.message);
@@ -164,13 +170,6 @@ function serverLines(status: ServerStatus): string[] {
 /** `3 contracts`, or `1 of 3 contracts` where the others are not fuzzed. */
 function fuzzedContracts({ contracts, notFuzzed = 0 }: ServerStatus): string {
   return notFuzzed === 0 ? counted(contracts, "contract") : `${contracts} of ${counted(contracts + notFuzzed, "contract")}`;
-}
-
-/** `12 of 20 targets reached, 1 proved unreachable`. */
-function targetsLine({ reached, unreachable, open }: Targets): string {
-  const all = reached + unreachable + open;
-  const proved = unreachable === 0 ? "" : `, ${unreachable} proved unreachable`;
-  return `${reached} of ${counted(all, "target")} reached${proved}`;
 }
 
 function counted(count: number, noun: string): string {

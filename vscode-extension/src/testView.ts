@@ -5,6 +5,7 @@ import {
   EventEmitter,
   FileCoverage as Shown,
   Location,
+  MarkdownString,
   Position,
   Range,
   StatementCoverage,
@@ -19,6 +20,7 @@ import {
   type TestItem,
   type TestRun,
 } from "vscode";
+import { MANAGE_TRUST } from "./commands";
 import { runs, type FileCoverage } from "./coverage";
 import { DEBUG_COMMAND } from "./debug";
 import { contractId, haveSameVerdicts, selected, type Place, type Test, type TestOutput } from "./tests";
@@ -26,10 +28,13 @@ import { contractId, haveSameVerdicts, selected, type Place, type Test, type Tes
 /** VS Code's command that opens its side bar for tests. */
 const TESTING = "workbench.view.extension.test";
 const COVERAGE = "What the fuzzer reached";
+/** The obstacles that are the user's choice, and no errors. */
+const CHOSEN = ["paused", "off", "out of time"];
+const NEEDS_TRUST = "needs trust";
 
 export class TestView implements Disposable {
   readonly #controller = tests.createTestController("bellwether", "Bellwether");
-  readonly #coverage: () => Promise<FileCoverage[]>;
+  readonly #coverage: (tests?: string[]) => Promise<FileCoverage[]>;
   readonly #runTest: (id: string) => Promise<TestOutput | undefined>;
   readonly #updated = new EventEmitter<void>();
   readonly #items = new Map<string, TestItem>();
@@ -37,15 +42,15 @@ export class TestView implements Disposable {
   /** The run that stays open while tests are pending, so that they show as queued. */
   #open: TestRun | undefined;
 
-  /** `coverage` gets the coverage of all files, and `runTest` runs the test with an id. */
-  constructor(coverage: () => Promise<FileCoverage[]>, runTest: (id: string) => Promise<TestOutput | undefined>) {
+  /** `coverage` gets the coverage of all files by some tests or by the fuzzer, and `runTest` runs the test with an id. */
+  constructor(coverage: (tests?: string[]) => Promise<FileCoverage[]>, runTest: (id: string) => Promise<TestOutput | undefined>) {
     this.#coverage = coverage;
     this.#runTest = runTest;
     // Tests run all the time, so a run of all of them shows the current verdicts.
     const run = (request: TestRunRequest, token: CancellationToken) => (request.include === undefined ? this.#report(request) : this.#run(request, token));
     this.#controller.createRunProfile("Run with output", TestRunProfileKind.Run, run, true);
     this.#controller.createRunProfile("Debug", TestRunProfileKind.Debug, (request) => this.#debug(request), true);
-    const profile = this.#controller.createRunProfile(COVERAGE, TestRunProfileKind.Coverage, (request) => this.#cover(request), true);
+    const profile = this.#controller.createRunProfile("Run with coverage", TestRunProfileKind.Coverage, (request) => this.#cover(request), true);
     profile.loadDetailedCoverage = (_run, file) => Promise.resolve(details.get(file) ?? []);
   }
 
@@ -80,8 +85,9 @@ export class TestView implements Disposable {
       const id = contractId(test);
       const item = known.get(test.id) ?? this.#controller.createTestItem(test.id, test.name, Uri.parse(test.location.uri));
       item.range = location(test.location).range;
+      item.description = test.obstacle ?? "";
       const contract = contracts.get(id) ?? { item: this.#controller.items.get(id) ?? this.#controller.createTestItem(id, test.contract), children: [] };
-      contract.item.description = test.file;
+      contract.item.description = test.project === undefined ? test.file : `${test.project} · ${test.file}`;
       contract.children.push(item);
       contracts.set(id, contract);
       this.#items.set(test.id, item);
@@ -163,7 +169,7 @@ export class TestView implements Disposable {
       return;
     }
     const { message: text = "", expected, actual } = test;
-    const message = expected === undefined || actual === undefined ? new TestMessage(text) : TestMessage.diff(text, expected, actual);
+    const message = expected === undefined || actual === undefined ? new TestMessage(explanation(test)) : TestMessage.diff(text, expected, actual);
     message.location = location(test.failure ?? test.location);
     switch (test.state) {
       case "passed":
@@ -173,7 +179,11 @@ export class TestView implements Disposable {
         run.failed(item, message);
         break;
       case "notRun":
-        run.errored(item, message);
+        if (CHOSEN.includes(test.obstacle ?? "")) {
+          run.skipped(item);
+        } else {
+          run.errored(item, message);
+        }
         break;
       case "skipped":
         run.skipped(item);
@@ -185,21 +195,32 @@ export class TestView implements Disposable {
   }
 
   async #cover(request: TestRunRequest): Promise<void> {
-    const files = await this.#coverage();
+    const chosen = request.include && selected(this.#tests, ids(request.include), ids(request.exclude));
+    const files = await this.#coverage(chosen?.map(({ id }) => id));
     if (files.length === 0) {
       void window.showInformationMessage("There is no coverage: no contract is fuzzed yet.");
       return;
     }
-    const run = this.#controller.createTestRun(request, COVERAGE);
+    const run = this.#controller.createTestRun(request, chosen === undefined ? COVERAGE : undefined);
     for (const file of files) {
       const statements = runs(file).map(({ line, count }) => new StatementCoverage(count, new Position(line, 0)));
       const shown = Shown.fromDetails(Uri.parse(file.uri), statements);
       details.set(shown, statements);
       run.addCoverage(shown);
     }
-    this.#tests.forEach((test) => this.#verdict(run, test));
+    (chosen ?? this.#tests).forEach((test) => this.#verdict(run, test));
     run.end();
   }
+}
+
+/** Why a test does not pass. If it needs trust, a link leads there. */
+function explanation({ message = "", obstacle }: Test): string | MarkdownString {
+  if (obstacle !== NEEDS_TRUST) {
+    return message;
+  }
+  const text = new MarkdownString().appendText(`${message}.\n`).appendMarkdown(`[Manage Workspace Trust](command:${MANAGE_TRUST})`);
+  text.isTrusted = { enabledCommands: [MANAGE_TRUST] };
+  return text;
 }
 
 function ids(items: readonly TestItem[] | undefined): string[] {

@@ -13,11 +13,15 @@ export interface Place {
 /** A test, an invariant or a property, with its verdict on the current code. */
 export interface Test {
   id: string;
+  /** The name of its project, if several are open. */
+  project?: string;
   file: string;
   contract: string;
   name: string;
   location: Place;
   state: (typeof STATES)[number];
+  /** What keeps it from running, in a few words. */
+  obstacle?: string;
   message?: string;
   /** The failing assertion. */
   failure?: Place;

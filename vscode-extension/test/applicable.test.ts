@@ -21,6 +21,7 @@ const situations: [string, Status, boolean, Command[]][] = [
   ["with accepted behaviour", { ...fuzzing, hasAcceptedBehaviour: true }, false, [...running, "bellwether.pause", "bellwether.undoAcceptance"]],
   ["paused", { ...fuzzing, state: "paused" }, false, [...running, "bellwether.resume"]],
   ["quiet, and paused before", { ...fuzzing, state: "quiet" }, true, [...running, "bellwether.resume"]],
+  ["off", { ...fuzzing, state: "off" }, false, running],
   ["stopped", { from: "client", state: "stopped" }, false, ["bellwether.start"]],
   ["not found", { from: "client", state: "missing", message: "" }, false, ["bellwether.start"]],
   ["restarting", { from: "client", state: "restarting", why: "", crashes: 1, seconds: 1 }, false, ["bellwether.start", "bellwether.stop"]],
@@ -32,7 +33,7 @@ for (const [name, status, paused, commands] of situations) {
 test("what does not apply says so in a sentence", () => {
   assert.equal(whyNot("bellwether.pause", { status: fuzzing, paused: true }), "Fuzzing is paused already.");
   assert.match(whyNot("bellwether.clear", { status: { from: "client", state: "stopped" }, paused: false }) ?? "", /^No server is running\./);
-  assert.match(whyNot("bellwether.generateTests", { status: fuzzing, paused: false }) ?? "", /^There are no findings, /);
+  assert.match(whyNot("bellwether.generateTests", { status: fuzzing, paused: false }) ?? "", /^There are no problems, /);
   assert.match(whyNot("bellwether.showTargets", { status: fuzzing, paused: false }) ?? "", /^There are no targets: /);
 });
 

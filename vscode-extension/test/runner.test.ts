@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { findForge, forgeArguments, projectRoot, testsIn } from "../src/forge";
+import { findForge, forgeArguments, runnerOf, testsIn } from "../src/runner";
 
 test("each regression test of a file, at its line", () => {
   const text = "contract T {\n    function setUp() public {}\n    function test_skim_doesNotPanic() public {\n    function test_regression_overflow_a (uint256 x) public {\n    // function test_regression_not()\n}";
@@ -26,7 +26,15 @@ test("forge is the one on PATH, else the one of Foundry's installer", () => {
 });
 
 test("the project is the nearest one, and never above the folder that is open", () => {
-  const root = (...there: string[]) => projectRoot("/w/packages/a/test/T.sol", "/w", (file) => there.includes(file));
+  const root = (...there: string[]) => runnerOf("/w/packages/a/test/T.sol", "/w", (file) => (there.includes(file) ? "" : undefined)).root;
   assert.equal(root("/w/packages/a/foundry.toml", "/w/foundry.toml"), "/w/packages/a");
   assert.equal(root("/foundry.toml"), "/w");
+});
+
+test("Hardhat 3 runs its own tests, and the lens says that Hardhat 2 does not", () => {
+  const title = (files: Record<string, string>) => runnerOf("/w/a/test/T.sol", "/w", (file) => files[file]).title;
+  const hardhat = (version: string) => ({ "/w/a/hardhat.config.ts": "", "/w/node_modules/hardhat/package.json": JSON.stringify({ version }) });
+  assert.equal(title(hardhat("3.1.0")), "Run with Hardhat");
+  assert.equal(title(hardhat("2.26.0")), "Run with forge (Hardhat 2 runs no Solidity tests)");
+  assert.equal(title({ ...hardhat("3.1.0"), "/w/a/foundry.toml": "" }), "Run with forge");
 });

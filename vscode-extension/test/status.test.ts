@@ -15,6 +15,12 @@ const texts: [Partial<ServerStatus>, string][] = [
   [{ state: "compiling" }, "bellwether: compiling"],
   [{ state: "quiet" }, "bellwether: quiet"],
   [{ state: "paused" }, "bellwether: paused"],
+  [{ state: "off" }, "bellwether: off"],
+  [{ contracts: 0 }, "bellwether: fuzzing"],
+  [
+    { state: "quiet", tests: { passed: 3, failed: 0, notRun: 2, skipped: 0, pending: 0 }, obstacles: ["does not compile"] },
+    "bellwether: quiet · tests: 3 passed, 2 not run (does not compile)",
+  ],
   [{ state: "error", message: "no compiler for 0.4.3" }, "bellwether: error"],
 ];
 for (const [changes, text] of texts) {
@@ -22,20 +28,12 @@ for (const [changes, text] of texts) {
 }
 
 test("tooltip: rate and findings while fuzzing", () => {
-  assert.equal(show(status({})).tooltip, "405,186 transactions per second\n2 findings\nClick to see the overview.");
+  assert.equal(show(status({})).tooltip, "405,186 transactions per second\n2 problems\nClick to see the overview.");
 });
-
-const targets: [NonNullable<ServerStatus["targets"]>, string][] = [
-  [{ reached: 12, unreachable: 1, open: 7 }, "12 of 20 targets reached, 1 proved unreachable"],
-  [{ reached: 0, unreachable: 0, open: 1 }, "0 of 1 target reached"],
-];
-for (const [counts, line] of targets) {
-  test(`tooltip: ${line}`, () => assert.equal(show(status({ targets: counts })).tooltip.split("\n")[2], line));
-}
 
 test("tooltip: no rate where nothing runs, and the server's message first", () => {
   const { tooltip, alarming } = show(status({ state: "error", findings: 1, message: "no compiler for 0.4.3" }));
-  assert.equal(tooltip, "no compiler for 0.4.3\n1 finding\nClick to see the overview.");
+  assert.equal(tooltip, "no compiler for 0.4.3\n1 problem\nClick to see the overview.");
   assert.equal(alarming, true);
 });
 
@@ -102,6 +100,6 @@ for (const params of bad) {
 
 void test("the status bar counts findings and tests, and a failing test is alarming", () => {
   const shown = show(status({ tests: { passed: 1200, failed: 13, notRun: 0, skipped: 2, pending: 1 } }));
-  assert.equal(shown.text, "bellwether: fuzzing 3 contracts · 2 findings · tests: 13 failed, 1,200 passed, 1 pending");
+  assert.equal(shown.text, "bellwether: fuzzing 3 contracts · 2 problems · tests: 13 failed, 1,200 passed, 1 pending");
   assert.ok(shown.alarming);
 });

@@ -27,21 +27,27 @@ pub(super) fn of_file(build: &Build, documents: &Documents, path: &Path) -> Vec<
         return errors;
     }
     let others = build.sources.iter().filter(|source| source.path != path).map(|source| &*source.text);
+    let near_misses = near_misses(&text);
     for (span, message) in annotation_mistakes(&text, others) {
-        let range = documents.range(&text, wrong_word(&text, span, &message));
+        let is_near_miss = near_misses.contains(&span);
+        let range = documents.range(&text, if is_near_miss { span } else { wrong_word(&text, span, &message) });
         if errors.iter().all(|known| known.range.start.line != range.start.line) {
             let message = format!("invalid annotation: {message}");
-            errors.push(AnnotationError { text: text.clone(), span, range, message, is_near_miss: false });
+            errors.push(AnnotationError { text: text.clone(), span, range, message, is_near_miss });
         }
     }
     errors
+}
+
+fn near_misses(text: &str) -> BTreeSet<Span> {
+    AnnotationFix::of_near_misses(text).iter().map(|fix| fix.span).collect()
 }
 
 fn compiled(build: &Build, documents: &Documents, path: &Path) -> Vec<AnnotationError> {
     let mut errors = build.annotation_errors();
     errors.retain(|((source, _), _)| build.source(*source).path == path);
     let Some(text) = errors.first().map(|((source, _), _)| &build.source(*source).text) else { return Vec::new() };
-    let near_misses = BTreeSet::from_iter(AnnotationFix::of_near_misses(text).iter().map(|it| it.span));
+    let near_misses = near_misses(text);
     let tracker = documents.tracker(path, text, None);
     let placed = errors.into_iter().filter_map(|((_, span), message)| {
         let is_near_miss = near_misses.contains(&span);

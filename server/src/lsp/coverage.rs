@@ -1,7 +1,7 @@
 //! Line coverage for the editor, including the lines that failing calls execute. `requests/coverage.rs` answers
 //! requests for it, and `coverage_updates.rs` pushes it for open files.
 
-use super::{client::coverage::FileCoverage, documents::Documents, project::results::Results};
+use super::{client::coverage::FileCoverage, documents::Documents, project::results::Results, test_items};
 use bellwether_fuzzer::{BlockState, verdict::Verdict};
 use bellwether_source::{
     compile::{Source, Span},
@@ -68,6 +68,34 @@ pub(super) fn of_files(
             place(documents, file.source, results.text_on_disk(path), lines, placed);
         }
     }
+    by_state(documents, states)
+}
+
+/// The lines of production code that some tests have run, and the others.
+pub(super) fn of_tests(
+    projects: &[Arc<Results>],
+    documents: &Documents,
+    ids: &[String],
+) -> BTreeMap<PathBuf, FileCoverage> {
+    let mut states: BTreeMap<PathBuf, BTreeMap<u32, LineState>> = BTreeMap::new();
+    for results in projects {
+        let tests = results.measured_tests().filter(|test| ids.contains(&test_items::id(test)));
+        let runs = Vec::from_iter(tests.map(|test| (&test.build, &*test.entered)));
+        if runs.is_empty() {
+            continue;
+        }
+        for file in results.survey().of_runs(&runs).files(|path| is_production(results, path)) {
+            let (path, lines) = (&file.source.path, file.lines.into_iter().map(|(line, state)| (line, state.into())));
+            place(documents, file.source, results.text_on_disk(path), lines, states.entry(path.clone()).or_default());
+        }
+    }
+    by_state(documents, states)
+}
+
+fn by_state(
+    documents: &Documents,
+    states: BTreeMap<PathBuf, BTreeMap<u32, LineState>>,
+) -> BTreeMap<PathBuf, FileCoverage> {
     let coverage = |(path, lines): (PathBuf, BTreeMap<u32, LineState>)| {
         let mut coverage = none(documents, &path)?;
         for (line, state) in lines {
@@ -88,6 +116,12 @@ pub(super) fn of_files(
 fn is_own(results: &Results, path: &Path) -> bool {
     let project = results.compiled.as_ref().map(|compiled| &compiled.project);
     project.is_some_and(|project| project.role(path) != FileRole::Dependency)
+}
+
+/// Whether a file has the project's own contracts.
+pub(super) fn is_production(results: &Results, path: &Path) -> bool {
+    let project = results.compiled.as_ref().map(|compiled| &compiled.project);
+    is_own(results, path) && project.is_some_and(|project| project.role(path) != FileRole::Test)
 }
 
 /// An uncovered line.

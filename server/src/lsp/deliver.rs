@@ -9,13 +9,15 @@ use super::{
     },
     event::ServerEvent,
     trust,
+    uri::uri_of,
 };
+use serde_json::Value;
 use std::{collections::HashMap, sync::mpsc::Sender, time::Duration};
 use tower_lsp_server::{
     Client,
     ls_types::{
         ConfigurationItem, MessageActionItem, MessageType, ProgressParams, ProgressParamsValue, ProgressToken,
-        ShowDocumentParams, notification,
+        ShowDocumentParams, Uri, notification,
     },
 };
 
@@ -83,20 +85,15 @@ async fn ask(request: Outgoing, client: Client, events: Sender<ServerEvent>) {
             return;
         }
         Outgoing::PullConfiguration => {
-            let item = ConfigurationItem { scope_uri: None, section: Some(SECTION.to_owned()) };
-            let answer = tokio::time::timeout(SETTINGS_TIMEOUT, client.configuration(vec![item])).await;
-            let settings = match answer {
-                Ok(Ok(settings)) => settings.into_iter().next(),
-                Ok(Err(error)) => {
-                    tracing::info!("the client gives no settings: {error}");
-                    None
-                }
-                Err(_) => {
-                    tracing::warn!("the client does not answer the request for settings: work begins without them");
-                    None
-                }
-            };
-            ServerEvent::Pulled(settings.unwrap_or_default())
+            let answers = settings(&client, vec![None]).await.unwrap_or_else(|| {
+                tracing::warn!("the client does not answer the request for settings: work begins without them");
+                Vec::new()
+            });
+            ServerEvent::Pulled(answers.into_iter().next().unwrap_or_default())
+        }
+        Outgoing::PullFolderSettings(folders) => {
+            let answers = settings(&client, folders.iter().map(|folder| uri_of(folder)).collect()).await;
+            ServerEvent::PulledFolders(folders.into_iter().zip(answers.unwrap_or_default()).collect())
         }
         Outgoing::CreateProgress(number) => {
             let allowed = client.create_work_done_progress(token(number)).await.is_ok();
@@ -124,6 +121,14 @@ async fn ask(request: Outgoing, client: Client, events: Sender<ServerEvent>) {
         _ => return,
     };
     let _ = events.send(answer);
+}
+
+/// The client's settings in each scope; `None` if it does not answer in time.
+async fn settings(client: &Client, scopes: Vec<Option<Uri>>) -> Option<Vec<Value>> {
+    let item = |scope_uri| ConfigurationItem { scope_uri, section: Some(SECTION.to_owned()) };
+    let request = client.configuration(scopes.into_iter().map(item).collect());
+    let answer = tokio::time::timeout(SETTINGS_TIMEOUT, request).await.ok()?;
+    Some(answer.inspect_err(|error| tracing::info!("the client gives no settings: {error}")).unwrap_or_default())
 }
 
 /// Asks the client to open a document. A failure is only logged, since the user can open it manually.

@@ -1,30 +1,26 @@
-//! Converts findings, compiler messages and configuration problems to LSP diagnostics. `publish` sends them.
+//! Converts findings, compiler messages and configuration problems to LSP diagnostics. `problems` lists them.
 
 use super::{
-    annotation_errors, behaviour,
+    annotation_errors,
     client::capabilities::Capabilities,
     documents::{Documents, TrackedRange},
-    edit_marks,
     facts::FactStore,
-    mutants, pages,
+    pages,
     project::{
-        FuzzedProject,
         build::{BuildFailure, Compiled},
         results::{NotFuzzed, Results},
-        targets::{TargetLines, UnreachedLine},
+        targets::UnreachedLine,
     },
 };
-use bellwether_finding::{BEHAVIOUR, Finding, MUTANT, Pattern, StoryStep, TurningPoint};
+use bellwether_finding::{Finding, Pattern, StoryStep, TurningPoint};
+use bellwether_fuzzer::Remark;
 use bellwether_oracle::oracle::{UserCheck, traits};
 use bellwether_source::{
     compile::{self, Severity, SourceId, Span},
     project::{CompilerDiagnostics, FileRole, Level, ProjectError},
 };
 use serde_json::Value;
-use std::{
-    collections::{BTreeSet, HashMap},
-    path::{Path, PathBuf},
-};
+use std::path::Path;
 use tower_lsp_server::ls_types::{
     CodeDescription, Diagnostic, DiagnosticRelatedInformation, DiagnosticSeverity, Location, NumberOrString, Position,
     Range,
@@ -53,105 +49,9 @@ pub(super) struct DiagnosticsContext<'a> {
     pub(super) is_beside_hover: bool,
 }
 
-/// Whether a diagnostic is a finding, possibly stale. Configuration problems have the same `source` but no oracle code.
-pub(super) fn is_finding(diagnostic: &Diagnostic) -> bool {
-    let is_oracle = |code: &NumberOrString| matches!(code, NumberOrString::String(code) if ![TARGET, NOT_FUZZED, BEHAVIOUR, MUTANT].contains(&code.as_str()));
-    diagnostic.source.as_deref() == Some(OURS) && diagnostic.code.as_ref().is_some_and(is_oracle)
-}
-
-/// Whether a diagnostic is a finding that editors list as a problem. They leave out hints.
-pub(super) fn is_listed(diagnostic: &Diagnostic) -> bool {
-    is_finding(diagnostic) && diagnostic.severity != Some(DiagnosticSeverity::HINT)
-}
-
-/// The project's files that have diagnostics.
-pub(super) fn files(project: &FuzzedProject) -> BTreeSet<PathBuf> {
-    let results = project.results();
-    let mut files: BTreeSet<PathBuf> = results.findings().map(|finding| finding.path.clone()).collect();
-    if let Some(compiled) = &results.compiled {
-        // Messages about no particular file go to the log.
-        let placed = compiled.build.diagnostics.iter().filter(|diagnostic| diagnostic.file != compiled.project.root);
-        files.extend(placed.map(|diagnostic| diagnostic.file.clone()));
-        files.extend(
-            compiled.build.annotation_errors().iter().map(|((id, _), _)| compiled.build.source(*id).path.clone()),
-        );
-        files.extend(compiled.project.warnings.iter().filter_map(|warning| warning.file.clone()));
-    }
-    let edits = results.behaviour.iter().flat_map(|behaviour| &behaviour.1.edits);
-    files.extend(edits.map(|compared| compared.edit.source.path.clone()));
-    files.extend(results.stale_acceptances.iter().map(|stale| stale.acceptance.path.clone()));
-    files.extend(results.mutants.values().map(|(mutant, _)| mutant.source.path.clone()));
-    files.extend(results.unused_suppressions().map(|idle| idle.path.clone()));
-    files.extend(results.remarks().map(|(remark, _)| remark.path.clone()));
-    files.extend(results.not_fuzzed().map(|contract| contract.source().path.clone()));
-    files.extend(project.shown_targets().into_iter().flat_map(|targets| targets.files().cloned()));
-    files.extend(results.failure.as_deref().and_then(place_of_failure).map(|(file, _)| file.to_owned()));
-    files
-}
-
-/// A project's results, indexed by file.
-pub(super) struct ByFile<'a> {
-    results: &'a Results,
-    targets: Option<&'a TargetLines>,
-    findings: HashMap<&'a Path, Vec<Pattern<'a>>>,
-    compiler_diagnostics: HashMap<&'a Path, Vec<&'a compile::Diagnostic>>,
-}
-
-impl<'a> ByFile<'a> {
-    pub(super) fn of(project: &'a FuzzedProject) -> Self {
-        Self { targets: project.shown_targets(), ..Self::of_results(project.results()) }
-    }
-
-    /// Without the hints on changed lines that were not reached.
-    pub(super) fn of_results(results: &'a Results) -> Self {
-        let (mut findings, mut compiler_diagnostics) =
-            (HashMap::<&Path, Vec<Pattern<'_>>>::new(), HashMap::<&Path, Vec<_>>::new());
-        for pattern in results.patterns() {
-            findings.entry(&pattern.finding.path).or_default().push(pattern);
-        }
-        for diagnostic in results.compiled.iter().flat_map(|compiled| &compiled.build.diagnostics) {
-            compiler_diagnostics.entry(&diagnostic.file).or_default().push(diagnostic);
-        }
-        Self { results, targets: None, findings, compiler_diagnostics }
-    }
-}
-
 impl DiagnosticsContext<'_> {
-    /// All diagnostics of a file.
-    pub(super) fn of_file(self, by_file: &ByFile<'_>, path: &Path) -> Vec<Diagnostic> {
-        let results = by_file.results;
-        let findings = by_file.findings.get(path).into_iter().flatten();
-        let mut diagnostics: Vec<Diagnostic> =
-            findings.filter_map(|pattern| self.of_finding(results, pattern)).collect();
-        diagnostics.extend(
-            behaviour::shown(results, self.documents, self.facts, path).iter().flat_map(behaviour::Shown::diagnostics),
-        );
-        diagnostics.extend(behaviour::stale(results, self.documents, path).into_iter().map(|(_, shown)| shown));
-        diagnostics.extend(edit_marks::of_file(results, self.documents, path));
-        diagnostics.extend(mutants::missed(results, self.documents, path).iter().map(mutants::Missed::diagnostic));
-        let targets = by_file.targets.into_iter().flat_map(|targets| targets.unreached_in(path));
-        diagnostics.extend(targets.filter_map(|unreached| self.of_target(results, path, &unreached)));
-        let left_out = results.not_fuzzed().filter(|contract| contract.source().path == path);
-        diagnostics.extend(left_out.filter_map(|contract| self.of_left_out(results, contract)));
-        if let Some(compiled) = &results.compiled {
-            let from_compiler = by_file.compiler_diagnostics.get(path).into_iter().flatten();
-            let wanted = from_compiler.filter(|diagnostic| is_wanted(compiled, diagnostic));
-            diagnostics.extend(wanted.filter_map(|diagnostic| self.of_compiler(compiled, diagnostic)));
-            diagnostics.extend(self.of_invalid_annotations(compiled, path));
-            diagnostics.extend(self.of_lines(results, compiled, path));
-        }
-        if let Some(failure) = results.failure.as_deref()
-            && let Some((file, line)) = place_of_failure(failure)
-            && file == path
-            && let BuildFailure::Project(error) = failure
-        {
-            diagnostics.push(ours(line, DiagnosticSeverity::ERROR, error.to_string()));
-        }
-        diagnostics
-    }
-
     /// The diagnostics of whole lines: warnings about settings, unused suppressions and remarks.
-    fn of_lines(self, results: &Results, compiled: &Compiled, path: &Path) -> Vec<Diagnostic> {
+    pub(super) fn of_lines(self, results: &Results, compiled: &Compiled, path: &Path) -> Vec<Diagnostic> {
         let mut diagnostics = Vec::new();
         let mut add =
             |line, severity, message| diagnostics.extend(self.on_line(compiled, path, line, severity, message));
@@ -161,10 +61,20 @@ impl DiagnosticsContext<'_> {
         for unused in results.unused_suppressions().filter(|unused| unused.path == path) {
             add(Some(unused.line as usize), DiagnosticSeverity::HINT, unused.to_string());
         }
-        for (remark, level) in results.remarks().filter(|(remark, _)| remark.path == path) {
-            add(Some(remark.line as usize), severity_of(*level), remark.message.clone());
-        }
+        diagnostics.extend(self.of_remarks(results.remarks(), compiled, path));
         diagnostics
+    }
+
+    pub(super) fn of_remarks<'r>(
+        self,
+        remarks: impl Iterator<Item = &'r (Remark, Level)>,
+        compiled: &Compiled,
+        path: &Path,
+    ) -> Vec<Diagnostic> {
+        let here = remarks.filter(|(remark, _)| remark.path == path).filter_map(|(remark, level)| {
+            self.on_line(compiled, path, Some(remark.line as usize), severity_of(*level), remark.message.clone())
+        });
+        here.collect()
     }
 
     /// The diagnostic of a finding; `None` if its lines are gone. If they were edited, the message marks it as stale.
@@ -186,6 +96,8 @@ impl DiagnosticsContext<'_> {
         };
         let what = match failing_setup(finding) {
             Some(why) => format!("all tests of {} fail, since {why}", finding.contract),
+            // The calls change many times while they are shrunk.
+            None if !finding.shrunk => finding.what.clone(),
             None => finding.headline(" → "),
         };
         let message = format!("{what}{more}{fast}{pending}");
@@ -201,6 +113,10 @@ impl DiagnosticsContext<'_> {
         if place.edited || results.is_outdated(finding) {
             let when = if place.edited { "before this was edited" } else { "not rechecked until its test compiles" };
             let message = format!("{when}: {message}");
+            return Some(Diagnostic { severity: Some(DiagnosticSeverity::HINT), message, ..shared });
+        }
+        if let Some(edit) = results.edit_behind(finding) {
+            let message = format!("follows from the edit of {}: {message}", edit.edit.name());
             return Some(Diagnostic { severity: Some(DiagnosticSeverity::HINT), message, ..shared });
         }
         let related = || {
@@ -249,7 +165,7 @@ impl DiagnosticsContext<'_> {
     }
 
     /// A near miss may be an ordinary comment, so it is only a warning.
-    fn of_invalid_annotations(self, compiled: &Compiled, path: &Path) -> impl Iterator<Item = Diagnostic> {
+    pub(super) fn of_invalid_annotations(self, compiled: &Compiled, path: &Path) -> impl Iterator<Item = Diagnostic> {
         annotation_errors::of_file(&compiled.build, self.documents, path).into_iter().map(|error| {
             let severity = if error.is_near_miss { DiagnosticSeverity::WARNING } else { DiagnosticSeverity::ERROR };
             Diagnostic { range: error.range, ..ours(None, severity, error.message) }
@@ -257,7 +173,7 @@ impl DiagnosticsContext<'_> {
     }
 
     /// The diagnostic of a changed line that was not reached; `None` while the line is being edited.
-    fn of_target(self, results: &Results, path: &Path, unreached: &UnreachedLine<'_>) -> Option<Diagnostic> {
+    pub(super) fn of_target(self, results: &Results, path: &Path, unreached: &UnreachedLine<'_>) -> Option<Diagnostic> {
         let place = self.documents.locate(path, unreached.text, unreached.span, results.text_on_disk(path))?;
         Some(Diagnostic {
             range: place.unedited()?,
@@ -271,7 +187,7 @@ impl DiagnosticsContext<'_> {
 
     /// The diagnostic on the name of a contract that is not fuzzed, with the reason. `None` while the name is being edited, and if a
     /// finding gives the reason.
-    fn of_left_out(self, results: &Results, left_out: &NotFuzzed) -> Option<Diagnostic> {
+    pub(super) fn of_left_out(self, results: &Results, left_out: &NotFuzzed) -> Option<Diagnostic> {
         let qualified_name = left_out.build.qualified_name(left_out.contract);
         let is_its_setup = |finding: &Finding| {
             failing_setup(finding).is_some()
@@ -383,7 +299,7 @@ fn severity_of(level: Level) -> DiagnosticSeverity {
 }
 
 /// Whether the settings ask for this diagnostic. Errors are shown wherever they are; warnings in dependencies are not.
-fn is_wanted(compiled: &Compiled, diagnostic: &compile::Diagnostic) -> bool {
+pub(super) fn is_wanted(compiled: &Compiled, diagnostic: &compile::Diagnostic) -> bool {
     match compiled.project.config.compiler_diagnostics.unwrap_or(CompilerDiagnostics::Errors) {
         CompilerDiagnostics::Off => false,
         CompilerDiagnostics::Errors => diagnostic.severity == Severity::Error,
@@ -394,7 +310,7 @@ fn is_wanted(compiled: &Compiled, diagnostic: &compile::Diagnostic) -> bool {
 }
 
 /// The configuration file that could not be read, and the line in it.
-fn place_of_failure(failure: &BuildFailure) -> Option<(&Path, Option<usize>)> {
+pub(super) fn place_of_failure(failure: &BuildFailure) -> Option<(&Path, Option<usize>)> {
     match failure {
         BuildFailure::Project(ProjectError::Syntax { file, line, .. } | ProjectError::Value { file, line, .. }) => {
             Some((file, Some(*line)))
@@ -404,6 +320,13 @@ fn place_of_failure(failure: &BuildFailure) -> Option<(&Path, Option<usize>)> {
         | BuildFailure::Panic(_)
         | BuildFailure::Superseded => None,
     }
+}
+
+/// The diagnostic of a configuration that could not be read, if that is this file.
+pub(super) fn of_failure(failure: &BuildFailure, path: &Path) -> Option<Diagnostic> {
+    let BuildFailure::Project(error) = failure else { return None };
+    let (_, line) = place_of_failure(failure).filter(|(file, _)| *file == path)?;
+    Some(ours(line, DiagnosticSeverity::ERROR, error.to_string()))
 }
 
 /// A diagnostic on a 1-based line of a configuration file.

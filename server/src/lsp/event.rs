@@ -45,6 +45,8 @@ pub(super) enum ServerEvent {
     // Responses from the client.
     /// The response to `workspace/configuration`; null if the client has no settings.
     Pulled(Value),
+    /// The same for each workspace folder.
+    PulledFolders(Vec<(PathBuf, Value)>),
     /// Whether the client accepted the progress token with this number.
     ProgressAllowed { number: u32, allowed: bool },
     /// Whether the user trusts a workspace; `None` if the prompt was not answered.

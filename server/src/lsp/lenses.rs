@@ -122,7 +122,8 @@ impl<'a> File<'a> {
             return None;
         }
         let its = Found::of_contract(contract, tests, &self.findings);
-        let verdict = contract.verdict(its.serious, tests);
+        let warnings = self.results.edit_warnings(self.path, harness.build.shown_name(harness.contract).1);
+        let verdict = contract.verdict(its.serious + warnings, tests);
         let is_final = verdict.is_violated() || verdict.skip().is_some_and(Skip::is_given_up);
         let is_pending = !is_final && pending::is_pending(self.results, self.measured, contract);
 
@@ -265,7 +266,8 @@ impl<'a> File<'a> {
             let ((source, span), (title, explanation)) = (test.location(), words::of_test(test));
             let finding = test.finding().filter(|id| self.findings.iter().any(|finding| finding.id == *id));
             let (is_stale, is_inconclusive) = (test.is_stale, test.verdict.is_queued());
-
+            let obstacle = self.results.test_state(test).1.filter(|_| !is_stale);
+            let title = obstacle.map_or(title, |obstacle| format!("{}: {}", Skip::NOT_RUN, obstacle.label()));
             Lens { finding, is_stale, is_inconclusive, ..Lens::above(source, span, title, explanation) }
         };
         placed.map(lens).collect()

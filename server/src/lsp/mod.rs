@@ -12,6 +12,7 @@
 //! documents (`client/`, `documents`); projects (`project/`, `projects`); presentation (`diagnostics`, `publish`,
 //! `lenses`, `view`, `requests/`); state changes (`state`, `event_loop`); the protocol (`server`).
 
+mod acceptances;
 mod annotation_errors;
 mod behaviour;
 mod chosen_run;
@@ -37,6 +38,7 @@ mod pages;
 mod panics;
 mod parent;
 mod power;
+mod problems;
 mod project;
 mod projects;
 mod publish;

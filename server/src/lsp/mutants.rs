@@ -25,7 +25,7 @@ pub(super) fn missed<'a>(results: &'a Results, documents: &Documents, path: &Pat
     let located = gaps.filter_map(|(mutant, outcome)| {
         let first_line = mutant.original().split(['\n', '\r']).next().unwrap_or_default();
         let span = Span::new(mutant.span.start, mutant.span.start + first_line.len() as u32);
-        let range = documents.locate(path, &mutant.source.text, span, results.text_on_disk(path))?.unedited()?;
+        let range = documents.locate(path, &mutant.source.text, span, results.built_text(path))?.unedited()?;
         Some(Missed { range, mutant, outcome })
     });
     let mut missed = Vec::from_iter(located);

@@ -16,28 +16,34 @@ pub(super) mod results;
 mod settled;
 mod stamps;
 pub(super) mod targets;
+pub(super) mod test_obstacle;
+pub(super) mod test_states;
 mod test_verifier;
 mod timeline;
 mod typed_ignores;
 mod typing;
 
 use super::client::{settings::ClientSettings, status::Counts};
-use super::documents::Documents;
+use super::{
+    acceptances::{AcceptanceOrder, AcceptedEdit},
+    documents::Documents,
+};
 use crate::baseline::Texts;
 use baseline_replays::BaselineReplays;
 use bellwether_campaign::{Campaign, Focus};
 use bellwether_diff::Edit;
 use bellwether_source::{
-    compile::Unsaved,
+    compile::{Build, ContractId, Unsaved},
     project::{Config, Run},
 };
+use bellwether_world::harness::HarnessKind;
 use build::{BuildOrder, Extent};
 use build_queue::{BACKGROUND, BuildQueue};
 use builder::Builder;
 use event::{ProjectEvent, ProjectId};
 use measured::Measured;
 use mutation::{MutationQueue, Scope};
-use results::{NotFuzzed, Results};
+use results::Results;
 use settled::SearchProgress;
 use std::{
     collections::BTreeSet,
@@ -47,6 +53,7 @@ use std::{
     time::{Duration, Instant},
 };
 use targets::TargetLines;
+use test_obstacle::Obstacle;
 use timeline::{Answer, Timeline};
 
 /// The reason for a build triggered by a settings change.
@@ -95,6 +102,7 @@ pub(super) struct FuzzedProject {
     accepts: Option<bool>,
     /// The sources whose hints the user has accepted.
     accepted: Option<Arc<Texts>>,
+    acceptances: AcceptanceOrder,
     budget: FuzzingTime,
     /// The pause state last sent to the campaign.
     halted: Option<bool>,
@@ -122,9 +130,11 @@ pub(super) struct FuzzedProject {
 pub(super) struct Throughput {
     /// The time of the measurement.
     pub(super) at: Instant,
-    /// The number of contracts that are fuzzed.
+    /// Whether any contract, which may be a test, has been deployed or given up.
+    pub(super) has_begun: bool,
+    /// The number of production contracts that are fuzzed.
     pub(super) contracts: usize,
-    /// The number of contracts that could not be fuzzed.
+    /// The number of those that could not be fuzzed.
     pub(super) not_fuzzed: usize,
     /// Transactions a second.
     pub(super) per_second: u64,
@@ -147,11 +157,19 @@ impl FuzzingTime {
     }
 }
 
+/// The file and the name by which the user knows a contract; `None` for test code.
+fn production_name(build: &Build, contract: ContractId) -> Option<(&str, &str)> {
+    let is_test =
+        HarnessKind::of(build, contract) == HarnessKind::Test || build.source(build.shown_at(contract).0).is_test;
+    (!is_test).then(|| build.shown_name(contract))
+}
+
 impl FuzzedProject {
     /// A project without results.
     pub(super) fn new(id: ProjectId, extent: Extent, workspace: PathBuf, trusted: bool, builder: Builder) -> Self {
         Self {
             id,
+            results: Arc::new(Results::new(extent.path().to_owned())),
             extent,
             workspace,
             trusted,
@@ -163,7 +181,7 @@ impl FuzzedProject {
             compiling: None,
             in_background: None,
             to_confirm: BTreeSet::new(),
-            results: Arc::default(),
+            acceptances: AcceptanceOrder::default(),
             campaign: None,
             generation: 0,
             quiet: true,
@@ -219,7 +237,9 @@ impl FuzzedProject {
 
     /// Mutable access to the results, copy-on-write if a view holds them.
     fn results_mut(&mut self) -> &mut Results {
-        Arc::make_mut(&mut self.results)
+        let results = Arc::make_mut(&mut self.results);
+        results.test_summary.take();
+        results
     }
 
     /// Requests a build, which is queued if another build is running.
@@ -254,16 +274,15 @@ impl FuzzedProject {
     pub(super) fn mutate(&mut self, paused: bool) {
         let is_built = !self.queue.busy() && !self.queue.has_pending();
         let Some(compiled) = self.results.compiled.as_ref().filter(|_| is_built) else { return };
-        let is_idle = compiled.project.config.mutate_when_idle == Some(true)
-            && !paused
-            && !self.is_active()
-            && !self.waits_to_be_asked();
+        let is_resting = !paused && !self.is_active() && !self.waits_to_be_asked();
+        let is_idle = is_resting && compiled.project.config.mutate_when_idle == Some(true);
         let edits = self.results.behaviour.iter().filter(|_| is_idle).flat_map(|it| &it.1.edits).map(|it| &it.edit);
         let edited = edits.filter(|edit| !edit.function.is_empty());
         let edited = edited.map(|it| Scope { file: it.source.path.clone(), function: Some(it.function.clone()) });
         let events = self.builder.events.clone();
-        self.mutation
-            .advance(edited, (compiled, &self.workspace), move |it| events.emit(ProjectEvent::Mutated(Box::new(it))));
+        self.mutation.advance(edited, is_resting, (compiled, &self.workspace), move |it| {
+            events.emit(ProjectEvent::Mutated(Box::new(it)));
+        });
     }
 
     /// Starts the pending build if it is due.
@@ -276,7 +295,7 @@ impl FuzzedProject {
             self.to_confirm = self.results.awaiting_via_ir();
             let to_confirm = self.to_confirm.clone();
             let (forget, accept) = (std::mem::take(&mut self.forgets), self.accepts.take());
-            let (settings, trusted) = (settings.clone(), self.trusted);
+            let (settings, trusted) = (settings.at(self.path()), self.trusted);
             let (open, unsaved) = (self.open.clone(), self.unsaved.clone());
             self.ordered_open.clone_from(&open);
             self.builder.order(BuildOrder {
@@ -351,6 +370,11 @@ impl FuzzedProject {
         self.accepted.is_some()
     }
 
+    /// The edit that a comment has accepted last.
+    pub(super) fn last_accepted_edit(&self) -> Option<&AcceptedEdit> {
+        self.acceptances.last()
+    }
+
     /// Refreshes the behaviour diff report, if a diff is running for this build.
     fn update_behaviour(&mut self) {
         if let (Some(campaign), Some((baseline, _))) = (&self.campaign, self.results.behaviour.as_deref()) {
@@ -360,6 +384,7 @@ impl FuzzedProject {
                     |edit: &Edit| sources.get(&edit.source.path).is_some_and(|text| edit.is_same_in(text));
                 report.accept_hints(is_accepted, "accepted with all edits");
             }
+            self.acceptances.update(&report.acceptances.live, Instant::now());
             self.results_mut().behaviour = Some(Arc::new((baseline.clone(), report)));
         }
         self.replay_on_baseline();
@@ -374,13 +399,19 @@ impl FuzzedProject {
         self.baseline_replays.start(campaign, findings, self.generation, self.builder.events.clone());
     }
 
-    /// Pauses or resumes the campaign, depending on `paused`, manual mode and the time budget.
-    pub(super) fn set_paused(&mut self, paused: bool) {
-        let halted = paused || self.waits_to_be_asked() || self.budget == FuzzingTime::Spent;
+    /// Pauses or resumes the campaign, depending on `paused`, manual mode and the time budget. Returns whether the reason has changed.
+    pub(super) fn set_paused(&mut self, paused: bool) -> bool {
+        let out_of_time = (self.budget == FuzzingTime::Spent).then_some(Obstacle::OutOfTime);
+        let halt = (paused || self.waits_to_be_asked()).then_some(Obstacle::Paused).or(out_of_time);
+        let (halted, has_changed) = (halt.is_some(), halt != self.results.halt);
+        if has_changed {
+            self.results_mut().halt = halt;
+        }
         if let Some(campaign) = self.campaign.as_ref().filter(|_| self.halted != Some(halted)) {
             campaign.set_paused(halted);
             self.halted = Some(halted);
         }
+        has_changed
     }
 
     /// Passes the user's active files to the campaign. An open file that is queued for background compilation is
@@ -520,13 +551,18 @@ impl FuzzedProject {
             self.throughput.map_or((executions, now), |throughput| (throughput.executions, throughput.at));
         let seconds = now.duration_since(since).as_secs_f64();
         let per_second = if seconds > 0.0 { (executions.saturating_sub(last) as f64 / seconds) as u64 } else { 0 };
-        let contracts = progress.iter().filter(|contract| contract.given_up.is_none()).count();
-        let has_session = |of: &&NotFuzzed| progress.iter().any(|it| it.harness.contract == of.contract);
-        let without_session = self.results.not_fuzzed().filter(|of| !has_session(of)).count();
-        let not_fuzzed = progress.len() - contracts + without_session;
+        let has_begun = progress.len() + self.results.not_fuzzed().len() > 0;
+        let sessions = |is_given_up: bool| {
+            let chosen = progress.iter().filter(move |it| it.given_up.is_some() == is_given_up);
+            chosen.filter_map(|it| production_name(&it.harness.build, it.harness.contract))
+        };
+        let fuzzed = BTreeSet::from_iter(sessions(false));
+        let left_out = self.results.not_fuzzed().filter_map(|it| production_name(&it.build, it.contract));
+        let (contracts, not_fuzzed) =
+            (fuzzed.len(), (&BTreeSet::from_iter(left_out.chain(sessions(true))) - &fuzzed).len());
         let measured = measured.unwrap_or_else(|| Measured::of(campaign));
         let took = started.elapsed();
-        self.throughput = Some(Throughput { at: now, contracts, not_fuzzed, per_second, executions, took });
+        self.throughput = Some(Throughput { at: now, has_begun, contracts, not_fuzzed, per_second, executions, took });
         if !self.is_rebasing && measured.counts.all() > 0 && measured.counts.pending == 0 {
             self.timeline.answered(Answer::Tests, |_| true);
         }

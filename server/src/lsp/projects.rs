@@ -2,6 +2,7 @@
 //! pause state. Project discovery happens elsewhere.
 
 use super::{
+    acceptances::AcceptedEdit,
     client::{
         settings::ClientSettings,
         status::{Counts, ServerState, StatusParams},
@@ -12,8 +13,9 @@ use super::{
     exchange::EditorExchange,
     memory::MemoryWatch,
     power::Power,
+    problems::ProblemCounts,
     project::{
-        FuzzedProject, Throughput,
+        FuzzedProject, SETTINGS_CHANGED, Throughput,
         build::{Enclosing, Extent},
         builder::Builder,
         event::{EventSink, ProjectEvent, ProjectId},
@@ -22,7 +24,10 @@ use super::{
     spelling,
 };
 use bellwether_campaign::{Focus, Pool};
-use bellwether_source::{compile::Toolchain, project::FileIdentity};
+use bellwether_source::{
+    compile::Toolchain,
+    project::{Config, FileIdentity},
+};
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
@@ -164,6 +169,17 @@ impl Projects {
         self.exchange.configure(&self.settings.user)
     }
 
+    /// Sets the settings of the workspace folders, and rebuilds the projects whose own have changed.
+    pub(super) fn set_folder_settings(&mut self, folders: BTreeMap<PathBuf, Config>) {
+        let before = self.settings.clone();
+        self.settings.folders = folders;
+        for project in self.open.values_mut() {
+            if before.at(project.path()) != self.settings.at(project.path()) {
+                project.request(SETTINGS_CHANGED, &self.settings, self.paused);
+            }
+        }
+    }
+
     /// Runs the records that other machines shared.
     pub(super) fn receive(&self) {
         self.iter().for_each(FuzzedProject::receive);
@@ -265,6 +281,16 @@ impl Projects {
         self.rebuild_all("the accepted behaviour changed");
     }
 
+    /// Whether the hints of all edits are accepted.
+    pub(super) fn has_accepted_hints(&self) -> bool {
+        self.iter().any(FuzzedProject::has_accepted_behaviour)
+    }
+
+    /// The edit that a comment has accepted last.
+    pub(super) fn last_accepted_edit(&self) -> Option<&AcceptedEdit> {
+        self.iter().filter_map(FuzzedProject::last_accepted_edit).max_by_key(|edit| edit.since)
+    }
+
     /// Shows or hides the targets of all projects. Returns whether that changed.
     pub(super) fn show_targets(&mut self, shows: bool) -> bool {
         let mut changed = false;
@@ -317,7 +343,7 @@ impl Projects {
                 measured = true;
             }
             let paused = self.paused || self.on_battery && project.pauses_on_battery();
-            project.set_paused(paused);
+            measured |= project.set_paused(paused);
             project.mutate(paused);
             if project.trickles_at().is_some_and(|at| now >= at) {
                 project.trickle(self.power.is_battery(now), now);
@@ -363,8 +389,9 @@ impl Projects {
     fn state(&self) -> ServerState {
         let any = |is: fn(&FuzzedProject) -> bool| self.iter().any(is);
         let is_fuzzed = |project: &&FuzzedProject| project.is_active() && !self.is_project_paused(project);
-        let has_begun = |project: &FuzzedProject| {
-            project.throughput().is_some_and(|throughput| throughput.contracts + throughput.not_fuzzed > 0)
+        let has_begun = |project: &FuzzedProject| project.throughput().is_some_and(|throughput| throughput.has_begun);
+        let is_paused = |project: &FuzzedProject| {
+            !project.results().is_off() && (self.is_project_paused(project) || project.waits_to_be_asked())
         };
         if self.is_compiling() {
             ServerState::Compiling
@@ -372,27 +399,31 @@ impl Projects {
             // Before the first contract is deployed nothing is fuzzed.
             let begun = self.iter().filter(is_fuzzed).any(has_begun);
             if begun { ServerState::Fuzzing } else { ServerState::Compiling }
-        } else if any(FuzzedProject::is_active) {
-            ServerState::Paused
         } else if any(|project| project.results().is_broken()) {
             ServerState::Error
-        } else if any(FuzzedProject::waits_to_be_asked) {
+        } else if self.iter().any(is_paused) {
             ServerState::Paused
-        } else if any(FuzzedProject::awaits_results) {
+        } else if any(|project| !project.results().is_off() && project.awaits_results()) {
             ServerState::Fuzzing
+        } else if !self.open.is_empty() && self.iter().all(|project| project.results().is_off()) {
+            ServerState::Off
         } else {
             ServerState::Quiet
         }
     }
 
-    /// The status, with these numbers of findings; `None` while there is no project.
-    pub(super) fn status(&self, [findings, listed_findings]: [usize; 2]) -> Option<StatusParams> {
+    /// The status, with these counts; `None` until a project has been opened.
+    pub(super) fn status(&self, counts: ProblemCounts) -> Option<StatusParams> {
         let state = self.state();
         let throughputs: Vec<Throughput> = self.iter().filter_map(FuzzedProject::throughput).collect();
         let rate = throughputs.iter().map(|throughput| throughput.per_second).sum();
         let problems = self.iter().flat_map(|project| project.results().problems());
         let mut messages: Vec<String> = self.iter().filter_map(FuzzedProject::compiling).chain(problems).collect();
         messages.extend(bellwether_fork::fork::usage().iter().map(ToString::to_string));
+        let off = self.iter().filter(|project| project.results().is_off() && state != ServerState::Off);
+        messages.extend(off.map(|project| format!("fuzzing is off in {}", project.path().display())));
+        let tests = || self.iter().map(|project| project.results().test_summary());
+        let obstacles = BTreeSet::from_iter(tests().flat_map(|tests| &tests.obstacles));
         if self.on_battery {
             messages.insert(0, "on battery".to_owned());
         }
@@ -401,14 +432,14 @@ impl Projects {
             contracts: throughputs.iter().map(|throughput| throughput.contracts).sum(),
             not_fuzzed: throughputs.iter().map(|throughput| throughput.not_fuzzed).sum(),
             executions_per_second: if state == ServerState::Fuzzing { rate } else { 0 },
-            findings,
-            listed_findings,
-            has_accepted_behaviour: self.iter().any(FuzzedProject::has_accepted_behaviour),
-            tests: Some(self.iter().map(|project| project.results().test_counts()).sum())
-                .filter(|it| *it != TestCounts::default()),
+            findings: counts.listed + counts.hidden_findings,
+            listed_findings: counts.listed,
+            has_accepted_behaviour: self.has_accepted_hints() || self.last_accepted_edit().is_some(),
+            tests: Some(tests().map(|tests| tests.counts).sum()).filter(|it| *it != TestCounts::default()),
+            obstacles: obstacles.into_iter().map(|obstacle| obstacle.label().to_owned()).collect(),
             targets: self.target_counts(),
             message: (!messages.is_empty()).then(|| messages.join("; ")),
         };
-        (!self.open.is_empty()).then_some(status)
+        (self.next > 0).then_some(status)
     }
 }

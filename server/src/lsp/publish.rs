@@ -3,7 +3,8 @@
 
 use super::{
     client::outbox::{Outbox, Outgoing},
-    diagnostics::{self, ByFile, DiagnosticsContext},
+    diagnostics::DiagnosticsContext,
+    problems::{self, ByFile, ProblemCounts},
     projects::Projects,
     uri::path_of,
 };
@@ -17,6 +18,8 @@ use tower_lsp_server::ls_types::{Diagnostic, PublishDiagnosticsParams, Uri};
 #[derive(Debug, Default)]
 pub(super) struct Publisher {
     published: Published,
+    /// The counts of the files that have diagnostics.
+    counts: BTreeMap<PathBuf, ProblemCounts>,
     /// Whether the diagnostics of any file may be outdated.
     all: bool,
     /// The files whose diagnostics may be outdated.
@@ -36,18 +39,24 @@ impl Publisher {
 
     /// Sends the diagnostics that changed.
     pub(super) fn publish(&mut self, projects: &Projects, context: DiagnosticsContext<'_>, outbox: &Outbox) {
-        let mut files = std::mem::take(&mut self.files);
-        if std::mem::take(&mut self.all) {
-            files.extend(self.published.paths().cloned());
-            files.extend(projects.iter().flat_map(diagnostics::files));
-        }
-        if files.is_empty() {
+        if !self.all && self.files.is_empty() {
             return;
         }
         let by_file: Vec<ByFile<'_>> = projects.iter().map(ByFile::of).collect();
+        let mut files = std::mem::take(&mut self.files);
+        if std::mem::take(&mut self.all) {
+            files.extend(self.counts.keys().cloned());
+            files.extend(by_file.iter().flat_map(ByFile::files));
+        }
         let mut has_changed = false;
         for path in files {
-            let diagnostics = by_file.iter().flat_map(|by_file| context.of_file(by_file, &path)).collect();
+            let problems = Vec::from_iter(problems::of_file(&by_file, context, &path).into_iter().map(|(_, it)| it));
+            if problems.is_empty() {
+                self.counts.remove(&path);
+            } else {
+                self.counts.insert(path.clone(), ProblemCounts::of(&problems));
+            }
+            let diagnostics = problems.into_iter().map(|problem| problem.diagnostic).collect();
             let Some(uri) = context.documents.uri(&path) else { continue };
             let version = context.documents.get(&path).map(|document| document.version);
             for params in self.published.update(&path, uri, version, diagnostics) {
@@ -60,9 +69,9 @@ impl Publisher {
         }
     }
 
-    /// The number of findings that the client shows, and of those that it lists as problems.
-    pub(super) fn findings(&self) -> [usize; 2] {
-        [diagnostics::is_finding, diagnostics::is_listed].map(|is_counted| self.published.count(is_counted))
+    /// The counts of the problems that the client has.
+    pub(super) fn counts(&self) -> ProblemCounts {
+        self.counts.values().copied().fold(ProblemCounts::default(), ProblemCounts::with)
     }
 }
 
@@ -80,21 +89,8 @@ impl Published {
         path: &Path,
         uri: Uri,
         version: Option<i32>,
-        mut diagnostics: Vec<Diagnostic>,
+        diagnostics: Vec<Diagnostic>,
     ) -> Vec<PublishDiagnosticsParams> {
-        diagnostics.sort_by_cached_key(|diagnostic| {
-            let range = (diagnostic.range.start, diagnostic.range.end);
-            (
-                range.0.line,
-                range.0.character,
-                range.1.line,
-                range.1.character,
-                diagnostic.source.clone(),
-                diagnostic.message.clone(),
-            )
-        });
-        // Two projects may report the same diagnostic for a shared file.
-        diagnostics.dedup();
         let mut sending = Vec::new();
         match self.files.get(path) {
             Some((last_uri, last)) if *last == diagnostics && path_of(last_uri) == path_of(&uri) => return sending,
@@ -111,16 +107,6 @@ impl Published {
         }
         sending.push(PublishDiagnosticsParams::new(uri, diagnostics, version));
         sending
-    }
-
-    /// The files with published diagnostics.
-    fn paths(&self) -> impl Iterator<Item = &PathBuf> {
-        self.files.keys()
-    }
-
-    /// The number of published diagnostics that satisfy the predicate.
-    fn count(&self, predicate: impl Fn(&Diagnostic) -> bool) -> usize {
-        self.files.values().flat_map(|(_, diagnostics)| diagnostics).filter(|diagnostic| predicate(diagnostic)).count()
     }
 }
 
@@ -159,12 +145,12 @@ mod tests {
     }
 
     #[test]
-    fn only_changes_are_sent_sorted_and_deduplicated() {
+    fn only_changes_are_sent() {
         let uri = "file:///p/A.sol";
         assert_eq!(
             sent(&[
                 (uri, &[]),
-                (uri, &[(3, "c"), (1, "b"), (1, "a"), (3, "c")]),
+                (uri, &[(1, "a"), (1, "b"), (3, "c")]),
                 (uri, &[(1, "a"), (1, "b"), (3, "c")]),
                 (uri, &[(2, "a")]),
                 (uri, &[]),
@@ -191,14 +177,5 @@ mod tests {
                 vec!["file:///p/%41.sol: ".to_owned()],
             ]
         );
-    }
-
-    #[test]
-    fn published_diagnostics_are_counted() {
-        let mut published = Published::default();
-        let uri: Uri = "file:///p/A.sol".parse().unwrap();
-        published.update(Path::new("/p/A.sol"), uri, None, vec![diagnostic(1, "a"), diagnostic(2, "b")]);
-        assert_eq!(published.count(|diagnostic| diagnostic.message == "b"), 1);
-        assert_eq!(published.paths().count(), 1);
     }
 }

@@ -15,7 +15,7 @@ use super::{
     panics::PanicReporter,
     parent,
     requests::{
-        code_action::code_actions,
+        code_action::{code_actions, resolve},
         code_lens::code_lenses,
         completion::completions,
         coverage::{CoverageParams, coverage},
@@ -28,7 +28,6 @@ use super::{
         overview::{Overview, overview},
         pull_diagnostics,
         record::TestRun,
-        regression_test,
         run_test::{RunTestParams, TestOutput, run_test},
         show_run,
         suggestions::{self, Interrupt},
@@ -187,7 +186,7 @@ impl Server {
             let Ok(Some(view)) = applied.await else { return };
             checked.messages(&view).into_iter().for_each(|message| outbox.send(message));
             if let Some(test) = checked.record.filter(|_| view.capabilities.questions && view.capabilities.apply_edit) {
-                tokio::spawn(super::test_offers::run(test.clone(), views.clone(), outbox.clone()));
+                tokio::spawn(super::test_offers::run(test.clone(), checked.runner_note, views.clone(), outbox.clone()));
                 tokio::spawn(super::test_offers::finish(test, views, outbox));
             }
         });
@@ -336,8 +335,7 @@ impl LanguageServer for Server {
     }
 
     async fn code_action_resolve(&self, action: CodeAction) -> Result<CodeAction> {
-        let (action, check) =
-            self.read(move |view| regression_test::resolve(view, action)).await?.map_err(Error::invalid_params)?;
+        let (action, check) = self.read(move |view| resolve(view, action)).await?.map_err(Error::invalid_params)?;
         if let Some(check) = check {
             self.check_later(check);
         }

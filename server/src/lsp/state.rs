@@ -36,6 +36,7 @@ use super::{
 use bellwether_source::compile::{Timeouts, Toolchain};
 use serde_json::Value;
 use std::{
+    collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
     sync::{Arc, mpsc::Sender},
     time::{Duration, Instant},
@@ -57,6 +58,8 @@ pub(super) struct GlobalState {
     capabilities: Capabilities,
     /// The latest settings warnings, whether already shown or pending.
     settings_warnings: Vec<String>,
+    /// The warnings about the settings of folders that were shown.
+    folder_warnings: BTreeSet<String>,
     documents: Arc<Documents>,
     workspace: Workspace,
     projects: Projects,
@@ -89,6 +92,7 @@ impl GlobalState {
             outbox,
             capabilities: Capabilities::default(),
             settings_warnings: Vec::new(),
+            folder_warnings: BTreeSet::new(),
             documents: Arc::default(),
             workspace: Workspace::default(),
             projects: Projects::new(toolchain, shared),
@@ -150,6 +154,7 @@ impl GlobalState {
                 self.hints.invalidate();
             }
             ServerEvent::Pulled(settings) => self.pulled(&settings),
+            ServerEvent::PulledFolders(answers) => self.pulled_folders(answers),
             ServerEvent::ProgressAllowed { number, allowed } => self.progress.answered(number, allowed, &self.outbox),
             ServerEvent::TrustAnswered { workspace, answer } => self.trust_answered(&workspace, answer),
             ServerEvent::Discovered { folder, roots } => self.discovered(&folder, roots),
@@ -237,7 +242,7 @@ impl GlobalState {
     }
 
     fn status(&self) -> Option<StatusParams> {
-        self.projects.status(self.publisher.findings())
+        self.projects.status(self.publisher.counts())
     }
 
     fn handle_client_message(&mut self, message: ClientMessage) {
@@ -292,12 +297,38 @@ impl GlobalState {
             self.workspace.awaits_settings = true;
             self.outbox.send(Outgoing::PullConfiguration);
         } else {
+            self.begin();
+        }
+    }
+
+    /// Opens the projects. Of several folders, each may have settings of its own, which come first.
+    fn begin(&mut self) {
+        self.pull_folder_settings();
+        self.workspace.awaits_settings = self.capabilities.configuration && self.workspace.folders().len() > 1;
+        if !self.workspace.awaits_settings {
             self.discover_all();
         }
     }
 
     fn pulled(&mut self, settings: &Value) {
         self.configure(settings, false);
+        if self.workspace.awaits_settings { self.begin() } else { self.pull_folder_settings() }
+    }
+
+    fn pull_folder_settings(&self) {
+        if self.capabilities.configuration && !self.workspace.folders().is_empty() {
+            self.outbox.send(Outgoing::PullFolderSettings(self.workspace.folders().to_vec()));
+        }
+    }
+
+    fn pulled_folders(&mut self, answers: Vec<(PathBuf, Value)>) {
+        let (folders, warnings) = self.projects.settings().read_folders(answers);
+        self.projects.set_folder_settings(folders);
+        for warning in warnings {
+            if !self.settings_warnings.contains(&warning) && self.folder_warnings.insert(warning.clone()) {
+                self.show(MessageType::WARNING, format!("Bellwether settings: {warning}"));
+            }
+        }
         if std::mem::take(&mut self.workspace.awaits_settings) {
             self.discover_all();
         }
@@ -317,6 +348,9 @@ impl GlobalState {
                 }
                 if changes {
                     self.projects.rebuild_all(SETTINGS_CHANGED);
+                }
+                if pushed {
+                    self.pull_folder_settings();
                 }
             }
             None if pushed && self.capabilities.configuration => self.outbox.send(Outgoing::PullConfiguration),
@@ -416,6 +450,7 @@ impl GlobalState {
         self.projects.close_gone(self.workspace.remove(removed));
         self.workspace.discover_aliases(removed, &self.events);
         self.workspace.add(added, &self.events);
+        self.pull_folder_settings();
         self.respell();
         self.publisher.touch_all();
     }
@@ -427,8 +462,26 @@ impl GlobalState {
             Control::Clear => self.projects.clear(),
             Control::ShowTargets => self.toggle_targets(),
             Control::AcceptBehaviour => self.projects.accept_behaviour(true),
-            Control::UndoAcceptance => self.projects.accept_behaviour(false),
+            Control::UndoAcceptance => self.undo_acceptance(),
+            Control::AskForTrust => self.ask_for_trust_again(),
             Control::HideRun => self.choose_run(None),
+        }
+    }
+
+    /// Shows the hints of all edits again if they are accepted, and otherwise deletes the latest acceptance comments.
+    fn undo_acceptance(&mut self) {
+        let Some(edit) = self.projects.last_accepted_edit().filter(|_| !self.projects.has_accepted_hints()) else {
+            return self.projects.accept_behaviour(false);
+        };
+        match edit.undo(&self.documents, self.capabilities) {
+            Ok(deletion) => {
+                self.outbox.send(Outgoing::ApplyEdit(Box::new(deletion), None));
+                self.show(
+                    MessageType::INFO,
+                    format!("Bellwether: {edit} is deleted. Save the file to see the change."),
+                );
+            }
+            Err(why) => self.show(MessageType::WARNING, format!("Bellwether: {edit} cannot be deleted: {why}.")),
         }
     }
 
@@ -546,12 +599,24 @@ impl GlobalState {
         if !self.trust.raise(&project.workspace) {
             return held_back.iter().for_each(|words| tracing::info!("{words}"));
         }
-        let workspace = project.workspace.clone();
-        if self.capabilities.questions {
-            let words = trust::question(&workspace, held_back);
-            self.outbox.send(Outgoing::Ask(Question { workspace, words }));
+        self.prompt_for_trust(&project.workspace, held_back);
+    }
+
+    /// Prompts for each workspace that needs trust, whatever the user has answered before.
+    fn ask_for_trust_again(&self) {
+        let untrusted = self.projects.iter().filter(|project| project.results().needs_trust());
+        let held_back = BTreeMap::from_iter(untrusted.map(|it| (&it.workspace, it.results().held_back())));
+        for (workspace, held_back) in held_back {
+            self.prompt_for_trust(workspace, held_back);
+        }
+    }
+
+    fn prompt_for_trust(&self, workspace: &Path, held_back: &[String]) {
+        if self.capabilities.questions && !self.trust.is_decided_by_client() {
+            let words = trust::question(workspace, held_back);
+            self.outbox.send(Outgoing::Ask(Question { workspace: workspace.to_owned(), words }));
         } else {
-            self.warn_of_distrust(&workspace);
+            self.warn_of_distrust(workspace);
         }
     }
 

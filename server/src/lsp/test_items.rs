@@ -4,17 +4,28 @@ use super::{
     client::test_item::{TestItem, TestItems, TestState},
     documents::{Documents, Tracker},
     lenses::head,
-    project::{measured::state, results::Results},
+    project::{
+        results::{Results, project_names},
+        test_obstacle::{DeclaredTest, Obstacle},
+        test_states::contract_file,
+    },
     throttle::{Throttle, are_same},
 };
 use bellwether_finding::Finding;
+use bellwether_fork::fork::TRUST_REMEDY;
 use bellwether_fuzzer::verdict::{Test, TestFailure, TestStatus, Tests};
+use bellwether_source::compile::Span;
 use std::{collections::HashMap, sync::Arc, time::Instant};
 use tower_lsp_server::ls_types::Location;
 
 /// The tests of these projects. A test is pending if its file has changed since it ran.
 pub(super) fn of_projects(projects: &[Arc<Results>], documents: &Documents) -> TestItems {
-    TestItems { tests: projects.iter().flat_map(|results| of_project(results, documents)).collect() }
+    let mut tests = Vec::new();
+    for (results, project) in projects.iter().zip(project_names(projects)) {
+        let items = measured(results, documents).into_iter().chain(declared(results, documents));
+        tests.extend(items.map(|item| TestItem { project: project.clone(), ..item }));
+    }
+    TestItems { tests }
 }
 
 /// A test's id in the protocol.
@@ -22,20 +33,41 @@ pub(super) fn id(test: &Test) -> String {
     format!("{}/{}", test.build.root.display(), test.id())
 }
 
-/// The tests of one project, without those whose file or first line is gone.
-pub(super) fn of_project(results: &Results, documents: &Documents) -> Vec<TestItem> {
-    let (measured, is_stale) = results.measured();
+/// The tests of one project that are known only from the text of their files.
+fn declared(results: &Results, documents: &Documents) -> Vec<TestItem> {
+    let Some(compiled) = &results.compiled else { return Vec::new() };
+    let items = results.declared_tests().filter_map(|DeclaredTest { path, text, contract, name, span }| {
+        let header = span.text(text).lines().next().unwrap_or_default().trim_end();
+        let header = documents.locate(path, text, Span::new(span.start, span.start + header.len() as u32), None)?;
+        let (file, (state, obstacle)) = (compiled.project.relative(path), results.state_without_result(path));
+        Some(TestItem {
+            id: format!("{}/{file}:{contract}:{name}()", compiled.build.root.display()),
+            project: None,
+            file,
+            contract: contract.clone(),
+            name: name.clone(),
+            location: Location::new(documents.uri(path)?, header.range),
+            state,
+            obstacle: obstacle.map(Obstacle::label),
+            message: obstacle.map(|obstacle| results.explain(obstacle, path)),
+            finding: None,
+            failure: None,
+        })
+    });
+    items.collect()
+}
+
+/// The other tests of one project, without those whose file or first line is gone.
+fn measured(results: &Results, documents: &Documents) -> Vec<TestItem> {
+    let (measured, _) = results.measured();
     let findings: HashMap<&str, &Finding> =
         results.findings().map(|finding| (finding.id.as_str(), &**finding)).collect();
     let causes = likely_causes(&measured.tests);
     // The tests of one file share a tracker. The key is the text, since a stale test ran on an older one.
     let mut trackers: HashMap<*const str, Tracker<'_>> = HashMap::new();
     let mut items = Vec::new();
-    for test in &measured.tests.list {
+    for test in results.measured_tests() {
         let (source, span) = test.location();
-        if results.is_deleted(&source.path) {
-            continue;
-        }
         let tracker = trackers
             .entry(Arc::as_ptr(&source.text))
             .or_insert_with(|| documents.tracker(&source.path, &source.text, results.text_on_disk(&source.path)));
@@ -43,16 +75,26 @@ pub(super) fn of_project(results: &Results, documents: &Documents) -> Vec<TestIt
         let Some(uri) = documents.uri(&source.path) else { continue };
 
         let is_edited = tracker.locate(span).is_none_or(|whole| whole.edited);
-        let state = if is_stale || is_edited { TestState::Pending } else { state(test) };
+        let (state, obstacle) = match results.test_state(test) {
+            (_, None) if is_edited => (TestState::Pending, None),
+            saved => saved,
+        };
         let finding = match test.finding() {
             Some(id) if state == TestState::Failed => findings.get(id).copied(),
             _ => None,
         };
         let cause = causes.get(&test.id()).map(String::as_str);
-        let message = if state == TestState::Pending { None } else { message(test, finding, cause) };
+        let message = match obstacle {
+            Some(Obstacle::Untrusted) => message(test, None, None).map(|text| text.replace(TRUST_REMEDY, "")),
+            Some(obstacle) => Some(results.explain(obstacle, contract_file(test))),
+            None if state == TestState::Pending => None,
+            None => message(test, finding, cause),
+        };
         let (file, contract) = test.build.qualified_name(test.contract);
         items.push(TestItem {
             id: id(test),
+            project: None,
+            obstacle: obstacle.map(Obstacle::label),
             file: file.to_owned(),
             contract: contract.to_owned(),
             name: test.verdict.name().to_owned(),

@@ -12,8 +12,9 @@ use std::sync::Arc;
 use tokio::sync::oneshot;
 use tower_lsp_server::ls_types::MessageType;
 
-pub(super) async fn run(test: WrittenTest, views: Views, outbox: Outbox) -> Option<()> {
-    let words = format!("Bellwether has written {}, which fails until the bug is fixed.", test.name);
+pub(super) async fn run(test: WrittenTest, note: Option<&str>, views: Views, outbox: Outbox) -> Option<()> {
+    let note = note.map(|note| format!(" {note}.")).unwrap_or_default();
+    let words = format!("Bellwether has written {}, which fails until the bug is fixed.{note}", test.name);
     if outbox.offer(words, "Run it").await {
         outbox.send(on_thread(views.when(|_| true).await?, move |view| written_test::run(view, &test)).await?);
     }

@@ -10,8 +10,10 @@ use std::{
 };
 
 /// The advice on how to grant trust.
-pub(super) const REMEDY: &str = "To allow it, trust the workspace in the editor where it has such a setting, or set `trusted` to `true` in \
-                                 the `initializationOptions` that it sends.";
+pub(super) const REMEDY: &str = "To allow it, trust the workspace.";
+/// The same for a client that cannot be asked.
+const REMEDY_WITHOUT_PROMPT: &str =
+    "If the editor has no such setting, set `trusted` to `true` in its `initializationOptions`.";
 
 /// The possible answers.
 pub(super) const YES: &str = "Trust";
@@ -44,6 +46,10 @@ impl Trust {
     /// Sets the `trusted` option from `initialize`.
     pub(super) fn set_client_trust(&mut self, client_trust: Option<bool>) {
         self.client_trust = client_trust;
+    }
+
+    pub(super) fn is_decided_by_client(&self) -> bool {
+        self.client_trust.is_some()
     }
 
     /// Whether a workspace is trusted.
@@ -93,7 +99,7 @@ pub(crate) fn remembered_trust(workspace: &Path) -> Option<bool> {
 /// The trust prompt, which lists the blocked programs and settings.
 pub(super) fn question(workspace: &Path, held_back: &[String]) -> String {
     format!(
-        "Bellwether: do you trust the authors of {}? The workspace brings programs of its own, which are not run until you do. {}",
+        "Bellwether: do you trust the authors of {}? Until you do, its programs are not run, and its tests read no files, variables or forks. {}",
         workspace.display(),
         held_back.join(" ")
     )
@@ -104,7 +110,7 @@ pub(super) fn warning<'a>(workspace: &Path, held_back: impl Iterator<Item = &'a 
     // Several projects may report the same item.
     let held_back: BTreeSet<&str> = held_back.map(String::as_str).collect();
     let held_back: Vec<&str> = held_back.into_iter().collect();
-    format!("Bellwether: {} is not trusted. {}", workspace.display(), held_back.join(" "))
+    format!("Bellwether: {} is not trusted. {} {REMEDY_WITHOUT_PROMPT}", workspace.display(), held_back.join(" "))
 }
 
 #[cfg(test)]

@@ -10,8 +10,8 @@
 //! - **A view keeps nothing running.** It holds plain data, without threads or campaigns.
 
 use super::{
-    chosen_run::ChosenRun, client::capabilities::Capabilities, documents::Documents, facts::FactStore,
-    project::results::Results, spelling, uri::path_of,
+    chosen_run::ChosenRun, client::capabilities::Capabilities, diagnostics::DiagnosticsContext, documents::Documents,
+    facts::FactStore, project::results::Results, spelling, uri::path_of,
 };
 use std::{path::PathBuf, sync::Arc};
 use tokio::sync::watch;
@@ -51,6 +51,15 @@ impl View {
     pub(super) fn current_run(&self) -> Option<&ChosenRun> {
         let mut builds = self.projects.iter().filter_map(|results| results.compiled.as_ref());
         self.chosen_run.as_deref().filter(|run| builds.any(|compiled| run.is_current(&compiled.build)))
+    }
+
+    pub(super) fn diagnostics_context(&self) -> DiagnosticsContext<'_> {
+        DiagnosticsContext {
+            facts: &self.facts,
+            documents: &self.documents,
+            capabilities: &self.capabilities,
+            is_beside_hover: self.diagnostics_in_hover,
+        }
     }
 
     /// The path that documents and results use for the client's file; `None` if the URI is not a file's.

@@ -64,6 +64,10 @@ pub(crate) struct Client {
     pub(crate) choice: Option<&'static str>,
     /// The response to `workspace/configuration`.
     pub(crate) settings: Value,
+    /// The same for a folder, by its URI.
+    pub(crate) folder_settings: BTreeMap<String, Value>,
+    /// The diagnostics that were published last, by URI.
+    pub(crate) published: BTreeMap<String, Vec<Value>>,
     /// Notifications are dropped as they come.
     is_leaving: bool,
 }
@@ -148,6 +152,8 @@ impl Client {
             ignores_offers: false,
             choice: None,
             settings: Value::Null,
+            folder_settings: BTreeMap::new(),
+            published: BTreeMap::new(),
             is_leaving: false,
         }
     }
@@ -532,7 +538,13 @@ impl Client {
         if let Some(id) = message.get("id").cloned() {
             self.offer.check_request(method, &message["params"]);
             let answer = match method {
-                "workspace/configuration" => json!([self.settings]),
+                "workspace/configuration" => {
+                    let answer = |item: &Value| match item["scopeUri"].as_str() {
+                        Some(folder) => self.folder_settings.get(folder).cloned().unwrap_or_default(),
+                        None => self.settings.clone(),
+                    };
+                    message["params"]["items"].as_array().unwrap().iter().map(answer).collect()
+                }
                 "workspace/applyEdit" => {
                     self.edits.push_back(message["params"]["edit"].clone());
                     json!({ "applied": true })
@@ -555,6 +567,9 @@ impl Client {
             return;
         }
         self.offer.check_notification(method, &message["params"]);
+        if let Some(diagnostics) = message["params"]["diagnostics"].as_array() {
+            self.published.insert(message["params"]["uri"].as_str().unwrap().to_owned(), diagnostics.clone());
+        }
         match method {
             "bellwether/status" => self.statuses.push(message["params"].clone()),
             "bellwether/coverage" => self.coverages.push(message["params"].clone()),

@@ -25,8 +25,8 @@ fn annotations_get_squiggles_lenses_and_completion() {
     let project = Project::files(&[("src/Meter.sol", METER)]);
     let (mut client, path) = (Client::open_folder(&project.root(), project.options()), project.path("src/Meter.sol"));
     client.open(&path);
-    let both = |all: &[Value]| (all.len() == 2).then(|| all.to_vec());
-    let mut shown = client.diagnostics_within(&path, crate::client::PATIENCE, both).unwrap();
+    let both = |all: &[Value]| all.len() == 2;
+    let mut shown = client.diagnostics_with(&path, "both", both);
     shown.sort_by_key(|it| it["range"]["start"]["line"].as_u64());
     assert!(shown[0]["message"].as_str().unwrap().starts_with("invariant can be broken: add("), "{shown:?}");
     assert!(

@@ -3,7 +3,7 @@
 
 #![cfg(target_os = "linux")]
 
-use crate::support::{QUIET_AFTER, forge};
+use crate::support::{QUIET_AFTER, forge, npm};
 use bellwether_source::compile::default_cache;
 use std::{path::Path, process::Command};
 
@@ -20,6 +20,7 @@ fn the_extension_works_in_vscode() {
         .env("BELLWETHER_COMPILERS", compilers)
         .env("BELLWETHER_FORGE", forge::forge())
         .env("BELLWETHER_SOLC", forge::solc_executable("0.8.37"))
+        .env("BELLWETHER_HARDHAT", npm::packages(&Vec::from_iter(npm::HARDHAT_3.split(' '))))
         .env("BELLWETHER_TEST_CACHE", forge::cache())
         .env("BELLWETHER_TEST_OUTPUT", &output)
         .output()

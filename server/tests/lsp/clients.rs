@@ -74,9 +74,9 @@ fn edit_of_action(client: &mut Client, vault: &Path, finding: &Value, way: &Way)
 fn check_opened(client: &mut Client, test: &Path, text: &str) {
     if client.offers("/window/showDocument/support") {
         let document = client.document();
-        assert_eq!((&document["uri"], &document["takeFocus"]), (&json!(uri(test)), &json!(true)));
-        let name = client.encoding.text_of(text, &document["selection"]);
-        assert_eq!(name, "test_skim_doesNotPanic");
+        assert_eq!((&document["uri"], &document["takeFocus"]), (&json!(uri(test)), &json!(false)));
+        let name = client.encoding.position(text, "test_skim_doesNotPanic");
+        assert_eq!(document["selection"], json!({ "start": name, "end": name }));
     }
 }
 

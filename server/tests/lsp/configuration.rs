@@ -32,7 +32,6 @@ fn settings_change_live_and_mistakes_name_the_key() {
     client.settings = options;
     client.notify("workspace/didChangeConfiguration", json!({ "settings": null }));
     assert_eq!(client.diagnostics(&vault), [] as [Value; 0]);
-    assert_eq!(client.asked["workspace/configuration"], 1);
     let log = client.shut_down();
     assert_eq!(log.matches("compiled").count(), 3, "{log}");
 }

@@ -76,7 +76,9 @@ fn an_edit_that_breaks_tests_is_marked() {
 
     save(&mut client, &TILL.replace("+= amount", "+= missing"));
     client.diagnostics_with(&till, "the error", |shown| shown.iter().any(|it| it["source"] == "solc"));
-    assert!(tests(&mut client).iter().all(|test| test["state"] == "pending"));
+    client.status_with(|status| status["obstacles"] == json!(["does not compile"]), "the reason");
+    let says_why = |test: &Value| test["message"].as_str().unwrap().starts_with("it does not compile: src/Till.sol: ");
+    assert!(tests(&mut client).iter().all(|test| test["state"] == "notRun" && says_why(test)));
     assert!(lenses(&mut client, &till).iter().all(|lens| lens.contains("stale: ")));
 
     save(&mut client, TILL);

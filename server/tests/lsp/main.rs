@@ -15,6 +15,7 @@ mod raw;
 #[path = "../support/mod.rs"]
 mod support;
 
+mod agreement;
 mod annotations;
 mod behaviour;
 #[cfg(target_os = "linux")]
@@ -41,6 +42,7 @@ mod neovim;
 mod one_test;
 mod overview;
 mod panics;
+mod problems;
 mod properties;
 mod protocol;
 mod restart;

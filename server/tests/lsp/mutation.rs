@@ -80,8 +80,17 @@ fn an_action_shows_gaps_and_a_score_until_the_code_changes_and_a_fix_writes_the_
     let hints = client.diagnostics_with(&file, "fewer hints", |shown| shown.len() < 2);
     assert!(hints.len() == 1 && hints[0]["message"].to_string().contains("delete"), "{hints:?}");
 
-    client.save(&file, &format!("{SOURCE}\n// An edit."));
-    client.diagnostics_with(&file, "nothing", <[Value]>::is_empty);
+    // An edit elsewhere leaves it in the list.
+    let mut save = |text: String| {
+        client.change(&file, json!([{ "text": text }]));
+        client.save(&file, &text);
+        client.status_with(|status| status["contracts"] == text.matches("contract ").count(), "the build");
+        client.request("bellwether/overview", json!({})).to_string()
+    };
+    let overview = save(format!("{SOURCE}\n// An edit.\ncontract Other {{ function f() external {{}} }}"));
+    assert!(overview.contains("1 surviving mutant") && overview.contains("If you delete require"), "{overview}");
+    let overview = save(SOURCE.replace("require(to != 77, 'unlucky');", ""));
+    assert!(!overview.contains("surviving mutant"), "{overview}");
     for command in [fix["command"].clone(), json!({ "command": "bellwether.mutate", "arguments": [1] })] {
         assert_eq!(client.try_request("workspace/executeCommand", command).unwrap_err()["code"], -32602);
     }

@@ -49,7 +49,7 @@ fn a_broken_rule_is_a_warning_at_the_edit_and_can_be_kept_as_an_annotation() {
         let lenses = client.request("textDocument/codeLens", json!({ "textDocument": { "uri": uri(&file) } }));
         let titles = Vec::from_iter(lenses.as_array().unwrap().iter().map(|lens| lens["command"]["title"].to_string()));
         let marked = Vec::from_iter(titles.iter().filter(|title| title.contains('✗')));
-        matches!(&marked[..], [only] if only.contains("breaks a rule of the base"))
+        matches!(&marked[..], [contract, function] if contract.contains("1 finding") && function.contains("breaks a rule of the base"))
     });
 
     let params = json!({ "textDocument": { "uri": uri(&file) }, "range": range, "context": { "diagnostics": [] } });
@@ -58,6 +58,9 @@ fn a_broken_rule_is_a_warning_at_the_edit_and_can_be_kept_as_an_annotation() {
     client.request("workspace/executeCommand", action("Write a test for the rule")["command"].clone());
     assert!(client.edit().to_string().contains("test_take_keepsRule"));
     client.document();
+    let change = action("Write a test for the rule")["command"]["arguments"][0].clone();
+    let resolved = client.request("codeAction/resolve", json!({ "title": "", "data": { "change": change } }));
+    assert!(resolved["edit"].to_string().contains("test_take_keepsRule"), "{resolved}");
     project.apply(&action("Keep the rule as an annotation")["edit"]);
     assert!(fs::read_to_string(&file).unwrap().contains("#invariant sum(held) == total;\ncontract Bank"));
     client.shut_down_while_fuzzing();

@@ -9,20 +9,23 @@ local NO_SERVER = 'no server is running. `:Bellwether restart` starts one for th
 --- What each server said last, by the id of its client.
 --- @type table<integer, bellwether.Status>
 local told = {}
+--- Whether the user has paused fuzzing. That also holds for servers that start later.
+local is_paused = false
 
 --- @class bellwether.Status
---- @field state 'compiling'|'fuzzing'|'quiet'|'paused'|'error'
+--- @field state 'compiling'|'fuzzing'|'quiet'|'paused'|'error'|'off'
 --- @field contracts integer how many are fuzzed
 --- @field notFuzzed integer how many are not, although they should be
 --- @field executionsPerSecond integer transactions a second
---- @field findings integer how many are shown
+--- @field findings integer how many problems are shown
 --- @field listedFindings integer how many of those are no hints
 --- @field tests? table<'passed'|'failed'|'notRun'|'skipped'|'pending', integer> how many tests are in each state
+--- @field obstacles? string[] what keeps tests from running
 --- @field targets? { reached: integer, unreachable: integer, open: integer } how what the last save changed stands
 --- @field message? string what else there is to know
 
 --- Of several servers, what is shown is the first of these.
-local ORDER = { compiling = 1, fuzzing = 2, error = 3, paused = 4, quiet = 5 }
+local ORDER = { compiling = 1, fuzzing = 2, error = 3, paused = 4, quiet = 5, off = 6 }
 
 local function clients()
   return vim.lsp.get_clients({ name = NAME })
@@ -35,7 +38,7 @@ function M.status()
   for _, client in ipairs(clients()) do
     local status = told[client.id]
     if status and not client:is_stopped() then
-      all = all or { state = status.state, contracts = 0, notFuzzed = 0, executionsPerSecond = 0, findings = 0, listedFindings = 0 }
+      all = all or { state = status.state, contracts = 0, notFuzzed = 0, executionsPerSecond = 0, findings = 0, listedFindings = 0, obstacles = {} }
       if ORDER[status.state] < ORDER[all.state] then
         all.state = status.state
       end
@@ -48,6 +51,11 @@ function M.status()
           all[counts][key] = (all[counts][key] or 0) + number
         end
       end
+      for _, obstacle in ipairs(status.obstacles or {}) do
+        if not vim.list_contains(all.obstacles, obstacle) then
+          table.insert(all.obstacles, obstacle)
+        end
+      end
       all.message = all.message and status.message and all.message .. '; ' .. status.message or all.message or status.message
     end
   end
@@ -58,7 +66,7 @@ local function counted(number, word)
   return ('%d %s%s'):format(number, word, number == 1 and '' or 's')
 end
 
---- The same in a few words, for a statusline: `bellwether: fuzzing 3 contracts, 1 finding`. Empty where no server runs.
+--- The same in a few words, for a statusline: `bellwether: fuzzing 3 contracts, 1 problem`. Empty where no server runs.
 --- @return string
 function M.statusline()
   local status = M.status()
@@ -70,18 +78,19 @@ function M.statusline()
     contracts = status.contracts .. ' of ' .. counted(status.contracts + status.notFuzzed, 'contract')
   end
   local words = status.state
-  if status.state == 'fuzzing' then
+  if status.state == 'fuzzing' and status.contracts + status.notFuzzed > 0 then
     words = 'fuzzing ' .. contracts
   elseif status.state == 'quiet' and status.notFuzzed > 0 then
     words = 'quiet, fuzzed ' .. contracts
   end
   if status.listedFindings > 0 then
-    words = words .. ', ' .. counted(status.listedFindings, 'finding')
+    words = words .. ', ' .. counted(status.listedFindings, 'problem')
   end
   local tests = {}
   for _, state in ipairs({ { 'failed', 'failed' }, { 'passed', 'passed' }, { 'notRun', 'not run' }, { 'pending', 'pending' } }) do
     if status.tests and status.tests[state[1]] > 0 then
-      table.insert(tests, status.tests[state[1]] .. ' ' .. state[2])
+      local why = state[1] == 'notRun' and #status.obstacles > 0 and (' (%s)'):format(table.concat(status.obstacles, ', ')) or ''
+      table.insert(tests, status.tests[state[1]] .. ' ' .. state[2] .. why)
     end
   end
   return 'bellwether: ' .. words .. (#tests > 0 and ' · tests: ' .. table.concat(tests, ', ') or '')
@@ -114,6 +123,10 @@ end
 --- @param client_id integer
 --- @param status bellwether.Status
 function M._told(client_id, status)
+  local client = vim.lsp.get_client_by_id(client_id)
+  if is_paused and client and not told[client_id] then
+    client:request('workspace/executeCommand', { command = 'bellwether.pause' }, function() end)
+  end
   told[client_id] = status
   changed()
 end
@@ -176,9 +189,14 @@ M.commands = {
     end
   end,
   pause = function()
+    is_paused = true
     execute('bellwether.pause')
   end,
   resume = function()
+    is_paused = false
+    if (M.status() or {}).state == 'off' then
+      say('fuzzing is off. Change the setting `run` to switch it on')
+    end
     execute('bellwether.resume')
   end,
   clear = function()

@@ -7,6 +7,7 @@ local TITLE = 'Bellwether tests'
 
 --- @class bellwether.Test
 --- @field id string
+--- @field project? string set if several are open
 --- @field contract string
 --- @field name string
 --- @field location lsp.Location
@@ -39,7 +40,7 @@ local function entries()
         filename = vim.uri_to_fname(place.uri),
         lnum = place.range.start.line + 1,
         type = type,
-        text = ('%s %s.%s%s'):format(word, test.contract, test.name, message),
+        text = ('%s %s%s.%s%s'):format(word, test.project and test.project .. ': ' or '', test.contract, test.name, message),
       })
     end
   end

@@ -19,7 +19,7 @@ pub(crate) const EXPLAIN: &str = "bellwether.explain";
 /// Writes a test for one side of a behaviour change. Arguments: the change's id, and `before` or `after`.
 pub(crate) const PIN_BEHAVIOUR: &str = "bellwether.pinBehaviour";
 
-/// Inserts a comment that suppresses a behaviour change. Argument: the change's id.
+/// Inserts a comment that accepts a behaviour change. Arguments: the change's id, and `all` for all changes of its edit.
 pub(crate) const IGNORE_CHANGE: &str = "bellwether.ignoreChange";
 
 /// Inserts suggested annotations. Arguments: a file and the name of a contract in it.
@@ -66,23 +66,26 @@ pub(crate) enum Control {
     Clear,
     /// Shows or hides the target lines of the last save.
     ShowTargets,
-    /// Makes the current build the baseline of the behaviour diff.
+    /// Accepts the hints of all edits.
     AcceptBehaviour,
-    /// Makes the git revision the baseline again.
+    /// Undoes that, or else the last acceptance of one edit.
     UndoAcceptance,
+    /// Asks the user to trust the workspaces that need it.
+    AskForTrust,
     /// Hides the values of the run through a line.
     HideRun,
 }
 
 impl Control {
     /// All control commands, in the order advertised to the client.
-    pub(crate) const ALL: [Self; 7] = [
+    pub(crate) const ALL: [Self; 8] = [
         Self::Pause,
         Self::Resume,
         Self::Clear,
         Self::ShowTargets,
         Self::AcceptBehaviour,
         Self::UndoAcceptance,
+        Self::AskForTrust,
         Self::HideRun,
     ];
 
@@ -95,6 +98,7 @@ impl Control {
             Self::ShowTargets => "bellwether.showTargets",
             Self::AcceptBehaviour => "bellwether.acceptBehaviour",
             Self::UndoAcceptance => "bellwether.undoAcceptance",
+            Self::AskForTrust => "bellwether.askForTrust",
             Self::HideRun => "bellwether.hideRun",
         }
     }

@@ -39,6 +39,8 @@ pub(crate) enum Outgoing {
     RefreshDiagnostics,
     /// Asks for settings.
     PullConfiguration,
+    /// Asks for the settings of these workspace folders.
+    PullFolderSettings(Vec<PathBuf>),
     /// Asks the client to create the progress token with this number.
     CreateProgress(u32),
     Progress(u32, WorkDoneProgress),
@@ -83,6 +85,7 @@ impl Outgoing {
             (Self::Status(_), Self::Status(_))
             | (Self::Tests(_), Self::Tests(_))
             | (Self::PullConfiguration, Self::PullConfiguration)
+            | (Self::PullFolderSettings(_), Self::PullFolderSettings(_))
             | (Self::RefreshLenses, Self::RefreshLenses)
             | (Self::RefreshDiagnostics, Self::RefreshDiagnostics)
             | (Self::RefreshHints, Self::RefreshHints) => true,

@@ -4,6 +4,10 @@
 
 use bellwether_source::project::Config;
 use serde_json::Value;
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+};
 
 /// This server's section in the client's settings.
 pub(crate) const SECTION: &str = "bellwether";
@@ -13,6 +17,8 @@ pub(crate) const SECTION: &str = "bellwether";
 pub(crate) struct ClientSettings {
     /// The values that the user set.
     pub(crate) user: Config,
+    /// Those of the workspace folders that have others.
+    pub(crate) folders: BTreeMap<PathBuf, Config>,
     /// Whether the client trusts its workspaces; `None` if it does not say.
     pub(crate) trusted: Option<bool>,
     /// Whether the client shows diagnostics and their related information inside hovers.
@@ -51,6 +57,7 @@ impl ClientSettings {
         (
             Self {
                 user,
+                folders: BTreeMap::new(),
                 trusted,
                 diagnostics_in_hover,
                 finding_commands,
@@ -63,6 +70,30 @@ impl ClientSettings {
             },
             warnings.into_iter().map(|warning| warning.message).collect(),
         )
+    }
+
+    /// The settings of the project at a path: those of the innermost folder around it override the others.
+    pub(crate) fn at(&self, path: &Path) -> Self {
+        let folder = path.ancestors().find_map(|folder| self.folders.get(folder));
+        let user = self.user.clone().overlay(folder.cloned().unwrap_or_default());
+        Self { user, folders: BTreeMap::new(), ..self.clone() }
+    }
+
+    /// Reads the client's answers for some folders, and leaves out those that change nothing. Also returns the warnings of
+    /// the others.
+    pub(crate) fn read_folders(&self, answers: Vec<(PathBuf, Value)>) -> (BTreeMap<PathBuf, Config>, Vec<String>) {
+        let (mut folders, mut warnings) = (BTreeMap::<PathBuf, Config>::new(), Vec::new());
+        let answers = BTreeMap::from_iter(answers.into_iter().filter(|(_, answer)| answer.is_object()));
+        for (folder, answer) in answers {
+            let (config, mistakes) = Config::from_json(&answer);
+            // A folder inside another one does not inherit its settings.
+            let is_nested = folders.keys().any(|outer| folder.starts_with(outer));
+            if is_nested || self.user.clone().overlay(config.clone()) != self.user {
+                folders.insert(folder, config);
+            }
+            warnings.extend(mistakes.into_iter().map(|mistake| mistake.message));
+        }
+        (folders, warnings)
     }
 
     /// Replaces the user settings and returns any warnings. Returns `None` if `settings` has nothing for this server,

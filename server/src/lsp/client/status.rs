@@ -18,6 +18,7 @@ pub(crate) enum ServerState {
     Error,
     Paused,
     Quiet,
+    Off,
 }
 
 /// The number of the last save's target lines, by outcome.
@@ -45,21 +46,24 @@ impl Counts {
 pub(crate) struct StatusParams {
     /// The state of the server.
     pub(crate) state: ServerState,
-    /// The number of contracts that are fuzzed.
+    /// The number of production contracts that are fuzzed.
     pub(crate) contracts: usize,
     /// The number of contracts that could not be fuzzed.
     pub(crate) not_fuzzed: usize,
     /// Transactions a second.
     pub(crate) executions_per_second: u64,
-    /// The number of findings that are shown.
+    /// The listed problems, and the findings that are only hints.
     pub(crate) findings: usize,
-    /// Those of them that are no hints.
+    /// The problems that an editor lists: findings, broken rules and invalid annotations.
     pub(crate) listed_findings: usize,
-    /// Whether accepted behaviour is the baseline of a project.
+    /// Whether there is an acceptance to undo.
     pub(crate) has_accepted_behaviour: bool,
     /// The number of tests in each state, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) tests: Option<TestCounts>,
+    /// What keeps tests from running.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) obstacles: Vec<String>,
     /// The outcomes of the last save's target lines.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) targets: Option<Counts>,
@@ -115,6 +119,7 @@ mod tests {
             listed_findings: 2,
             has_accepted_behaviour: false,
             tests: None,
+            obstacles: Vec::new(),
             targets: None,
             message: None,
         }
@@ -157,12 +162,14 @@ mod tests {
             | ServerState::Fuzzing
             | ServerState::Error
             | ServerState::Paused
-            | ServerState::Quiet => [
+            | ServerState::Quiet
+            | ServerState::Off => [
                 ServerState::Compiling,
                 ServerState::Fuzzing,
                 ServerState::Error,
                 ServerState::Paused,
                 ServerState::Quiet,
+                ServerState::Off,
             ],
         };
         let words: Vec<String> = all(ServerState::Quiet)
@@ -174,6 +181,7 @@ mod tests {
         let message = Some(String::new());
         let whole = serde_json::to_value(StatusParams {
             tests: Some(TestCounts::default()),
+            obstacles: vec![String::new()],
             targets,
             message,
             ..status(ServerState::Quiet)

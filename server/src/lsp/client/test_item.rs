@@ -22,11 +22,17 @@ pub(crate) enum TestState {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct TestItem {
     pub(crate) id: String,
+    /// The name of its project, if several are open.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) project: Option<String>,
     pub(crate) file: String,
     pub(crate) contract: String,
     pub(crate) name: String,
     pub(crate) location: Location,
     pub(crate) state: TestState,
+    /// What keeps it from running, in a few words.
+    #[serde(skip_serializing_if = "Option::is_none", skip_deserializing)]
+    pub(crate) obstacle: Option<&'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) message: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -64,10 +70,6 @@ pub(crate) struct TestCounts {
 impl TestCounts {
     pub(crate) fn all(self) -> usize {
         self.passed + self.failed + self.not_run + self.skipped + self.pending
-    }
-
-    pub(crate) fn all_pending(self) -> Self {
-        Self { pending: self.all(), ..Self::default() }
     }
 }
 

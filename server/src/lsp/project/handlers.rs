@@ -48,6 +48,9 @@ impl FuzzedProject {
                 if self.results.compiled.as_ref().is_some_and(|compiled| compiled.build.id == build) {
                     self.results_mut().behaviour = baseline.map(|name| Arc::new((name, DiffReport::default())));
                     self.results_mut().earlier_behaviour = None;
+                    if self.results.behaviour.is_none() {
+                        self.acceptances.update(&[], now);
+                    }
                     self.update_behaviour();
                 }
             }
@@ -128,10 +131,8 @@ impl FuzzedProject {
         } else if results.compiled.as_ref().is_some_and(|before| budget(before) != budget(&compiled)) {
             self.budget = FuzzingTime::of(budget(&compiled), now);
         }
-        if !self.mutation.rebase(&compiled.build) {
-            results.mutants = Arc::default();
-        }
-        results.built(Arc::new(compiled));
+        self.mutation.rebase(&compiled.build, &mut results.mutants);
+        self.results_mut().built(Arc::new(compiled));
         self.campaign = campaign;
         (self.halted, self.focus) = (None, None);
         if !rebases && self.quiet {

@@ -1,5 +1,6 @@
 //! Mutation testing of functions and files, one request at a time on a thread of the lowest priority. A save stops it, and an
-//! unfinished request starts again once the build is done. If only tests have changed, the finished ones run again too.
+//! unfinished request starts again once the build is done. The finished ones run again too: at once if only tests have changed, and
+//! otherwise when the search rests. Until then, the results of unedited functions stay.
 
 use super::build::Compiled;
 use crate::{
@@ -11,8 +12,9 @@ use bellwether_fork::panics::contain;
 use bellwether_fuzzer::Lines;
 use bellwether_mutate::{self as mutate, Mutant, Mutation, Options, Outcome};
 use bellwether_source::compile::{Build, Compiler, Source, Timeouts, Toolchain, cache_folder};
+use bellwether_syntax::tokens::without_comments;
 use std::{
-    collections::{BTreeSet, VecDeque},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     path::{Path, PathBuf},
     sync::{
         Arc,
@@ -25,6 +27,13 @@ use std::{
 pub(crate) struct Scope {
     pub(crate) file: PathBuf,
     pub(crate) function: Option<String>,
+}
+
+impl Scope {
+    fn contains(&self, mutant: &Mutant) -> bool {
+        let has_name = |name: &String| mutant.scope().rsplit('.').next() == Some(name);
+        mutant.source.path == self.file && self.function.as_ref().is_none_or(has_name)
+    }
 }
 
 /// The answer to one request.
@@ -70,6 +79,8 @@ pub(super) struct MutationQueue {
     /// The scopes whose results are shown, and the build that they were started on.
     shown: BTreeSet<Scope>,
     build: Option<Arc<Build>>,
+    /// Whether production code has changed since the shown scopes were started.
+    waits_for_rest: bool,
 }
 
 impl MutationQueue {
@@ -96,20 +107,24 @@ impl MutationQueue {
         self.shown.extend(self.running.take().map(|job| job.scope.clone()));
     }
 
-    /// Takes the current build. Returns whether the shown results still apply, which they do unless production code has changed.
-    pub(super) fn rebase(&mut self, build: &Arc<Build>) -> bool {
-        let Some(earlier) = self.build.replace(build.clone()).filter(|earlier| !Arc::ptr_eq(earlier, build)) else {
-            return true;
-        };
-        let is_unchanged = |source: &Arc<Source>| {
-            let current = build.source_at(&source.path).map(|id| build.source(id));
-            source.is_test || source.foreign || current.is_some_and(|current| current.text == source.text)
-        };
-        let is_kept = earlier.sources.iter().all(is_unchanged);
-        if !is_kept {
-            self.shown.clear();
+    /// Takes the current build, and drops the results of the code that was edited.
+    pub(super) fn rebase(&mut self, build: &Arc<Build>, results: &mut Arc<BTreeMap<String, (Mutant, Outcome)>>) {
+        let Some(earlier) = self.build.replace(build.clone()).filter(|_| !results.is_empty()) else { return };
+        let current = |path: &Path| build.source_at(path).map(|id| &build.source(id).text);
+        let is_edited = |it: &Arc<Source>| !it.is_test && !it.foreign && current(&it.path) != Some(&it.text);
+        if !earlier.sources.iter().any(is_edited) {
+            return;
         }
-        is_kept
+        let mut codes = BTreeMap::new();
+        Arc::make_mut(results).retain(|_, (mutant, _)| {
+            let Source { path, text, .. } = &*mutant.source;
+            // A file that does not compile keeps its results.
+            let Some(now) = current(path) else { return path.exists() };
+            let code = codes.entry(path.clone()).or_insert_with(|| without_comments(now));
+            code.contains(&without_comments(mutant.function.map_or(mutant.source_line(), |span| span.text(text))))
+        });
+        self.shown.retain(|scope| results.values().any(|(mutant, _)| scope.contains(mutant)));
+        self.waits_for_rest = true;
     }
 
     /// Whether the user waits for an answer.
@@ -121,6 +136,7 @@ impl MutationQueue {
     pub(super) fn advance(
         &mut self,
         edited: impl Iterator<Item = Scope>,
+        is_resting: bool,
         (compiled, workspace): (&Arc<Compiled>, &Path),
         done: impl FnOnce(Mutated) + Send + 'static,
     ) {
@@ -129,7 +145,9 @@ impl MutationQueue {
         }
         let asked = self.asked.pop_front();
         let is_asked = asked.is_some();
-        let due = self.shown.iter().cloned().chain(edited).find(|scope| !self.started.contains(scope));
+        self.waits_for_rest &= !is_resting;
+        let shown = self.shown.iter().filter(|_| !self.waits_for_rest);
+        let due = shown.cloned().chain(edited).find(|scope| !self.started.contains(scope));
         let Some(scope) = asked.or(due) else { return };
         self.started.insert(scope.clone());
         let (stopped, toolchain) = (Arc::<AtomicBool>::default(), Toolchain::waiting(Timeouts::default()));

@@ -5,26 +5,24 @@ use super::{
     build::{BuildFailure, Compiled},
     measured::Measured,
     settled::{SearchProgress, Settled},
+    test_obstacle::{DeclaredTest, Obstacle, TestSummary},
 };
-use crate::lsp::{
-    client::test_item::TestCounts,
-    documents::{Documents, TrackedRange},
-};
+use crate::lsp::documents::{Documents, TrackedRange};
 use bellwether_campaign::IdleIgnore;
-use bellwether_diff::{DiffReport, Edit, EditReport, StaleAcceptance};
+use bellwether_diff::{Change, DiffReport, Edit, EditReport, StaleAcceptance};
 use bellwether_finding::{Finding, Pattern, distinct, patterns};
 use bellwether_fuzzer::{FurthestCall, Remark, Survey};
 use bellwether_mutate::{Mutant, Outcome};
 use bellwether_oracle::oracle::{UserCheck, traits};
 use bellwether_source::{
     compile::{self, Build, ContractId, Source},
-    project::{FileRole, Level},
+    project::{FileRole, Level, Run},
 };
 use bellwether_world::harness::Harness;
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{Arc, OnceLock},
 };
 
 /// The most measurements of earlier builds that are kept. Each holds its build in memory.
@@ -33,6 +31,14 @@ const MAX_EARLIER: usize = 3;
 /// A project's results. Cloning copies the maps but shares their values.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Results {
+    /// The project's folder or single file.
+    pub(crate) path: PathBuf,
+    /// Why the search does not run, although it may have work left.
+    pub(super) halt: Option<Obstacle>,
+    /// The tests of the files that were not compiled or are not fuzzed.
+    pub(super) declared_tests: Arc<[DeclaredTest]>,
+    /// A cache, which each change clears.
+    pub(super) test_summary: OnceLock<TestSummary>,
     /// The last build, once there is one.
     pub(crate) compiled: Option<Arc<Compiled>>,
     /// The reason why the last attempt failed, if it did.
@@ -81,7 +87,7 @@ pub(crate) struct Results {
     introduced: BTreeSet<String>,
     /// Those of them whose calls were replayed on the baseline, and do not revert there in the same way.
     absent_on_baseline: BTreeSet<String>,
-    /// The mutants that were run since production code last changed, by id.
+    /// The mutants that were run since their function last changed, by id.
     pub(crate) mutants: Arc<BTreeMap<String, (Mutant, Outcome)>>,
     /// Contracts that are not fuzzed, by file and name.
     not_fuzzed: BTreeMap<(String, String), NotFuzzed>,
@@ -111,6 +117,17 @@ impl std::fmt::Display for NotFuzzed {
     }
 }
 
+/// A name for each project that tells it from the others: the end of its path. `None` if it is the only one.
+pub(crate) fn project_names(projects: &[Arc<Results>]) -> Vec<Option<String>> {
+    let name = |own: &Arc<Results>| {
+        let parts = Vec::from_iter(own.path.components());
+        let mut ends = (0..parts.len()).rev().map(|start| PathBuf::from_iter(&parts[start..]));
+        let end = ends.find(|end| projects.iter().filter(|other| other.path.ends_with(end)).count() == 1);
+        end.as_ref().unwrap_or(&own.path).display().to_string()
+    };
+    projects.iter().map(|own| (projects.len() > 1).then(|| name(own))).collect()
+}
+
 /// A finding's oracle, file and source text, which identify its location across builds.
 fn place(finding: &Finding) -> (&str, &str, &str) {
     let source = finding.harness.build.source(finding.violation.place.source);
@@ -118,6 +135,11 @@ fn place(finding: &Finding) -> (&str, &str, &str) {
 }
 
 impl Results {
+    /// The results of a project before its first build.
+    pub(super) fn new(path: PathBuf) -> Self {
+        Self { path, ..Self::default() }
+    }
+
     /// Sets the contracts that are fuzzed.
     pub(crate) fn set_fuzzed(&mut self, harnesses: Vec<Arc<Harness>>) {
         self.fuzzed = harnesses.into();
@@ -150,6 +172,7 @@ impl Results {
         self.deleted.retain(|path| build.source_at(path).is_none() && !path.exists());
         self.failure = None;
         self.compiled = Some(compiled);
+        self.declared_tests = self.find_declared_tests().into();
     }
 
     /// Records a failed build. The last good build stays.
@@ -313,11 +336,6 @@ impl Results {
         self.last_good.get(path).map_or(self.measured(), |measured| (measured, true))
     }
 
-    /// The number of tests in each state.
-    pub(crate) fn test_counts(&self) -> TestCounts {
-        if self.is_stale { self.measured.counts.all_pending() } else { self.measured.counts }
-    }
-
     /// Whether a file of an earlier build no longer exists.
     pub(crate) fn is_deleted(&self, path: &Path) -> bool {
         self.deleted.contains(path)
@@ -328,9 +346,14 @@ impl Results {
         &self.measured.survey
     }
 
-    /// Notes and hints about contracts, and the findings whose replay was inconclusive.
+    /// Notes and hints about contracts.
     pub(crate) fn remarks(&self) -> impl Iterator<Item = &(Remark, Level)> {
-        self.remarks.iter().chain(self.unreplayed.iter())
+        self.remarks.iter()
+    }
+
+    /// The findings whose replay was inconclusive.
+    pub(crate) fn unreplayed(&self) -> impl Iterator<Item = &(Remark, Level)> {
+        self.unreplayed.iter()
     }
 
     /// The unused suppressions in the project's own files.
@@ -363,7 +386,12 @@ impl Results {
 
     /// Adds a finding that was confirmed on this build. Returns whether it was known.
     pub(crate) fn found(&mut self, finding: Arc<Finding>) -> bool {
-        self.confirmed.insert(finding.id.clone());
+        let was_confirmed = !self.confirmed.insert(finding.id.clone());
+        // A better example replaces the shown one once it is shrunk too.
+        let is_shown = |known: &Arc<Finding>| known.shrunk && known.level == finding.level;
+        if was_confirmed && !finding.shrunk && self.findings.get(&finding.id).is_some_and(is_shown) {
+            return true;
+        }
         self.insert(finding)
     }
 
@@ -409,7 +437,35 @@ impl Results {
 
     /// The findings that an editor lists as problems, which leaves out hints.
     pub(crate) fn listed_findings(&self) -> impl Iterator<Item = &Arc<Finding>> {
-        self.findings().filter(|finding| finding.level <= Level::Information && !self.is_outdated(finding))
+        self.findings().filter(|finding| {
+            finding.level <= Level::Information && !self.is_outdated(finding) && self.edit_behind(finding).is_none()
+        })
+    }
+
+    /// The edit with a warning of its own that a built-in oracle's new warning elsewhere follows from: its calls run that edit.
+    pub(crate) fn edit_behind(&self, finding: &Finding) -> Option<&EditReport> {
+        let is_built_in = traits(finding.violation.oracle).user_check.is_none();
+        if finding.level != Level::Warning || !is_built_in || !self.introduced.contains(&finding.id) {
+            return None;
+        }
+        let edits = &self.behaviour.as_ref()?.1.edits;
+        let place = finding.place();
+        let is_edited = |report: &EditReport| {
+            report.edit.definition().is_some_and(|(source, span)| source == place.source && span.contains(finding.span))
+        };
+        let is_run = |change: &Change| {
+            let breaking = change.story.steps.last().and_then(|step| step.definition);
+            change.harness.build.id == finding.harness.build.id
+                && breaking.is_some_and(|breaking| finding.story.steps.iter().any(|it| it.definition == Some(breaking)))
+        };
+        edits.iter().find(|report| report.warnings().any(is_run)).filter(|_| !edits.iter().any(is_edited))
+    }
+
+    /// The warnings about the edits of a contract.
+    pub(crate) fn edit_warnings(&self, path: &Path, contract: &str) -> usize {
+        let edits = self.behaviour.iter().flat_map(|behaviour| &behaviour.1.edits);
+        let own = edits.filter(|report| report.edit.source.path == path && report.edit.contract == contract);
+        own.map(|report| report.warnings().count()).sum()
     }
 
     /// Whether a finding could not be replayed on the last build, because its test is not compiled.
@@ -455,6 +511,17 @@ impl Results {
     /// The text of a file on disk, if it is not the text in the build.
     pub(crate) fn text_on_disk(&self, path: &Path) -> Option<&str> {
         self.compiled.as_ref()?.texts.get(path).map(String::as_str)
+    }
+
+    /// The text of a file at the last build.
+    pub(crate) fn built_text(&self, path: &Path) -> Option<&str> {
+        let build = &self.compiled.as_ref()?.build;
+        self.text_on_disk(path).or_else(|| Some(&build.source(build.source_at(path)?).text))
+    }
+
+    /// Whether the settings switch fuzzing off.
+    pub(crate) fn is_off(&self) -> bool {
+        self.compiled.as_ref().is_some_and(|compiled| compiled.project.config.run == Some(Run::Off))
     }
 
     /// Messages about the programs and settings that the last build blocked because the workspace is untrusted.

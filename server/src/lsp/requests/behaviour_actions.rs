@@ -8,6 +8,7 @@ use super::{
     suggestions::insertion,
 };
 use crate::lsp::{
+    acceptances::AcceptedEdit,
     behaviour::{Shown, shown, stale},
     client::{
         command::{Control, IGNORE_CHANGE, PIN_BEHAVIOUR},
@@ -23,14 +24,28 @@ use bellwether_source::{
     project::Level,
 };
 use serde_json::{Value, json};
-use std::path::Path;
-use tower_lsp_server::ls_types::{CodeAction, CodeActionKind, CodeActionOrCommand, Command, Position, Range, TextEdit};
+use std::{path::Path, time::Instant};
+use tower_lsp_server::ls_types::{
+    CodeAction, CodeActionKind, CodeActionOrCommand, Command, Diagnostic, Position, Range, TextEdit,
+};
+
+/// The argument of [`IGNORE_CHANGE`] that accepts all changes of an edit.
+const ALL: &str = "all";
 
 /// The actions on the changes at a range. Tests are commands, so none is generated until it is chosen.
 pub(super) fn actions(view: &View, results: &Results, path: &Path, range: Range) -> Vec<CodeActionOrCommand> {
     let mut actions = deletions(view, results, path, range);
     for shown in shown(results, &view.documents, &view.facts, path).iter().filter(|shown| shown.is_on(range)) {
         let marked = shown.marked();
+        if marked.len() > 1 && view.capabilities.apply_edit {
+            let (title, arguments) =
+                ("Accept all changes of this edit…".to_owned(), vec![json!(marked[0].id), json!(ALL)]);
+            let command = Command { title, command: IGNORE_CHANGE.to_owned(), arguments: Some(arguments) };
+            actions.push(offered(view, command, shown.diagnostics()));
+        }
+        if marked.is_empty() {
+            actions.extend(undo(view, results, path, shown.changes[0]));
+        }
         for change in &marked {
             // With several warnings on a line, each action says which one it is for.
             let label = change.name.split_once('/').filter(|_| marked.len() > 1);
@@ -62,19 +77,38 @@ fn of_change(view: &View, shown: &Shown<'_>, change: &Change, label: &str) -> Ve
     if change.level == Level::Hint {
         offer("Accept the hints of all edits".to_owned(), Control::AcceptBehaviour.name(), Vec::new());
     }
-    let offered = commands.into_iter().map(|command| {
-        if !view.capabilities.code_action_literals {
-            return CodeActionOrCommand::Command(command);
-        }
+    let actions = commands.into_iter().map(|command| offered(view, command, vec![shown.diagnostic(change)]));
+    actions.chain(keep_rule(view, shown, change, label)).collect()
+}
+
+/// A command as a quick fix, if the client has those.
+fn offered(view: &View, command: Command, diagnostics: Vec<Diagnostic>) -> CodeActionOrCommand {
+    if !view.capabilities.code_action_literals {
+        return CodeActionOrCommand::Command(command);
+    }
+    CodeActionOrCommand::CodeAction(CodeAction {
+        title: command.title.clone(),
+        kind: Some(CodeActionKind::QUICKFIX),
+        diagnostics: Some(diagnostics),
+        command: Some(command),
+        ..CodeAction::default()
+    })
+}
+
+/// The quick fix that deletes the comments which accept the edit of a change.
+fn undo(view: &View, results: &Results, path: &Path, change: &Change) -> Option<CodeActionOrCommand> {
+    let declaration = Declaration::of_change(&change.edit.source.text, &change.name)?.name;
+    let mut live = results.behaviour.as_ref()?.1.acceptances.live.iter();
+    let acceptance = live.find(|it| it.path == path && it.declaration.as_ref() == Some(&declaration))?;
+    let edit = AcceptedEdit::of(acceptance, Instant::now()).undo(&view.documents, view.capabilities).ok()?;
+    view.capabilities.code_action_literals.then(|| {
         CodeActionOrCommand::CodeAction(CodeAction {
-            title: command.title.clone(),
+            title: "Undo this acceptance".to_owned(),
             kind: Some(CodeActionKind::QUICKFIX),
-            diagnostics: Some(vec![shown.diagnostic(change)]),
-            command: Some(command),
+            edit: Some(edit.into()),
             ..CodeAction::default()
         })
-    });
-    offered.chain(keep_rule(view, shown, change, label)).collect()
+    })
 }
 
 /// The quick fixes that delete the acceptances on the lines of a range which cover nothing.
@@ -118,6 +152,11 @@ fn find<'a>(view: &'a View, arguments: &[Value]) -> Result<(&'a Results, &'a Cha
 
 /// Compiles and runs a test for the old or new behaviour, then asks the client to write it.
 pub(super) fn pin(view: &View, arguments: &[Value]) -> Result<Outgoing, String> {
+    Ok(pinning_test(view, arguments)?.apply(view))
+}
+
+/// The edit that writes that test.
+pub(super) fn pinning_test(view: &View, arguments: &[Value]) -> Result<WrittenTest, String> {
     let (results, change) = find(view, arguments)?;
     let version = match arguments.get(1).and_then(Value::as_str) {
         Some("before") => Version::Before,
@@ -126,14 +165,13 @@ pub(super) fn pin(view: &View, arguments: &[Value]) -> Result<Outgoing, String> 
     };
     let compiled = results.compiled.as_ref().ok_or("the project is not compiled")?;
     let project = &compiled.project;
-    let WrittenTest { edit, uri, function } = verified(
+    verified(
         view,
         &change.test_path(project),
         project,
         |existing| change.pin(version, project, existing),
         |test, existing| change.verify(version, test, project, existing, &mut compiled.verifier.compiler(project)),
-    )?;
-    Ok(Outgoing::ApplyEdit(Box::new(edit), view.capabilities.show_document.then(|| open(uri, function))))
+    )
 }
 
 /// Asks the client to write the comment that accepts a change, and to select the placeholder for its reason.
@@ -144,7 +182,10 @@ pub(super) fn accept(view: &View, arguments: &[Value]) -> Result<Outgoing, Strin
     let first_letter = Span::new(declaration.start, declaration.start + 1);
     let at =
         unedited_range(view, path, text, first_letter).ok_or("the function was edited: save the file first")?.start;
-    let comment = declaration.acceptance(text, &change.name, PLACEHOLDER);
+    let comment = match arguments.get(1).and_then(Value::as_str) {
+        Some(ALL) => declaration.acceptance_of_all(text, PLACEHOLDER),
+        _ => declaration.acceptance(text, &change.name, PLACEHOLDER),
+    };
     let reason = placeholder_range(&comment, at);
 
     let uri = view.documents.uri(path).ok_or("the edited file has no URI")?;

@@ -7,12 +7,13 @@ use super::{
     annotation_actions, behaviour_actions, debug, facts,
     ignore::{WrittenIgnore, ignore},
     mutant_actions,
-    regression_test::{TestKind, WrittenTest, checked_test, preview_test},
-    show_run, slot_actions, suggestions, upgrade_actions, world_actions,
+    regression_test::{self, TestKind, WrittenTest, checked_test, preview_test},
+    show_run, slot_actions, suggestions,
+    test_check::TestCheck,
+    upgrade_actions, world_actions,
 };
 use crate::lsp::{
     client::command::{COPY_FINDING, OPEN_TRACE, SHOW_TEST, WRITE_IGNORE, WRITE_TEST},
-    diagnostics::DiagnosticsContext,
     documents::TrackedRange,
     project::results::Results,
     view::View,
@@ -102,6 +103,15 @@ pub(crate) fn code_actions(
     Some(actions)
 }
 
+/// `codeAction/resolve`: adds the edit that writes the test of a finding, or that of the old behaviour of a change.
+pub(crate) fn resolve(view: &View, action: CodeAction) -> Result<(CodeAction, Option<TestCheck>), String> {
+    let Some(change) = action.data.as_ref().and_then(|data| data.get("change")) else {
+        return regression_test::resolve(view, action);
+    };
+    let test = behaviour_actions::pinning_test(view, &[change.clone(), json!("before")])?;
+    Ok((CodeAction { edit: Some(test.edit.into()), ..action }, None))
+}
+
 fn wants(context: &CodeActionContext, kind: &CodeActionKind) -> bool {
     let Some(only) = &context.only else { return true };
     // A kind matches all of its subkinds, and the empty kind matches everything.
@@ -164,14 +174,8 @@ fn generate_fuzz_test(
 
 /// A finding's diagnostic, unless the finding is grouped under a duplicate.
 fn shown(view: &View, results: &Results, finding: &Finding) -> Option<Vec<Diagnostic>> {
-    let context = DiagnosticsContext {
-        facts: &view.facts,
-        documents: &view.documents,
-        capabilities: &view.capabilities,
-        is_beside_hover: view.diagnostics_in_hover,
-    };
     let pattern = results.patterns().into_iter().find(|pattern| pattern.finding.id == finding.id)?;
-    Some(vec![context.of_finding(results, &pattern)?])
+    Some(vec![view.diagnostics_context().of_finding(results, &pattern)?])
 }
 
 /// The action that inserts an ignore comment above the finding, with a placeholder for the reason.

@@ -6,7 +6,7 @@ use super::{
     behaviour_actions, facts, finding,
     ignore::{WrittenIgnore, ignore},
     mutant_actions,
-    regression_test::{TestKind, WrittenTest, draft_test, shown},
+    regression_test::{TestKind, draft_test, shown},
     test_check::TestCheck,
 };
 use crate::lsp::{
@@ -53,9 +53,8 @@ pub(crate) fn execute_command(view: &View, params: &ExecuteCommandParams) -> Res
 /// Asks the client to write the regression test of the finding with this id.
 pub(crate) fn write_test(view: &View, arguments: &[Value]) -> Result<(Outgoing, TestCheck), String> {
     let (_, finding, _) = find_for_edit(view, arguments)?;
-    let (WrittenTest { edit, uri, function }, check) = draft_test(view, &finding.id, TestKind::Fixed)?;
-    let document = view.capabilities.show_document.then(|| shown(uri, function));
-    Ok((Outgoing::ApplyEdit(Box::new(edit), document), check))
+    let (test, check) = draft_test(view, &finding.id, TestKind::Fixed)?;
+    Ok((test.apply(view), check))
 }
 
 /// Asks the client to write the comment that ignores the finding with this id.

@@ -1,10 +1,6 @@
 //! The facts of a function in requests: its hover, the line beside an edited one, and the actions that keep or debug a fact.
 
-use super::{
-    quick_fix::source_edit,
-    regression_test::{WrittenTest, shown, verified},
-    suggestions::insertion,
-};
+use super::{quick_fix::source_edit, regression_test::verified, suggestions::insertion};
 use crate::lsp::{
     client::{
         command::{DEBUG, KEEP_FACT, PIN_FACT},
@@ -64,11 +60,13 @@ fn plain(facts: &Facts) -> String {
 }
 
 fn markdown(view: &View, number: u64, facts: &Facts) -> String {
-    let mut text = if facts.call.is_empty() {
-        String::new()
-    } else {
-        format!("Example: {}  \n", escape_markdown(&facts.example()))
-    };
+    let mut text = String::from_iter(facts.surprises().map(|it| format!("**Confirm:** {}  \n", escape_markdown(it))));
+    if !text.is_empty() {
+        text.push('\n');
+    }
+    if !facts.call.is_empty() {
+        let _ = writeln!(text, "Example: {}  ", escape_markdown(&facts.example()));
+    }
     for fact in &facts.facts {
         let (topic, id) = (fact.topic.name(), id(number, fact));
         let link = |label: &str, command: &str, argument: Value| {
@@ -173,7 +171,7 @@ pub(super) fn pin(view: &View, arguments: &[Value]) -> Result<Outgoing, String> 
     let (project, sequence) = (&compiled.project, &fact.runs.first().ok_or("this fact has no run")?.sequence);
     let titles = (format!("test_{}_{}", facts.function(), fact.topic.name()), fact.text.clone());
     let (calls, path) = ((&**harness, sequence), test_path(harness, project));
-    let WrittenTest { edit, uri, function } = verified(
+    let test = verified(
         view,
         &path,
         project,
@@ -183,5 +181,5 @@ pub(super) fn pin(view: &View, arguments: &[Value]) -> Result<Outgoing, String> 
             verify_pin(calls, project, &mut compiled.verifier.compiler(project), (&path, &text), &test.name, true)
         },
     )?;
-    Ok(Outgoing::ApplyEdit(Box::new(edit), view.capabilities.show_document.then(|| shown(uri, function))))
+    Ok(test.apply(view))
 }

@@ -1,6 +1,6 @@
 //! Code actions of mutation testing: check a function or a file, and write the test that closes a gap.
 
-use super::regression_test::{self, WrittenTest, shown};
+use super::regression_test;
 use crate::lsp::client::edit::{self};
 use crate::{
     baseline::without_via_ir,
@@ -96,6 +96,10 @@ pub(super) fn write_test(view: &View, arguments: &[Value]) -> Result<Outgoing, S
     let found = view.projects.iter().find_map(|project| project.compiled.as_ref().zip(project.mutants.get(id)));
     let (compiled, gap) =
         found.ok_or_else(|| format!("the current code has no mutant {id}; check the function again"))?;
+    let source = &gap.0.source;
+    if compiled.build.source_at(&source.path).is_none_or(|id| compiled.build.source(id).text != source.text) {
+        return Err(format!("{} was edited since this mutant ran; check the function again", source.name));
+    }
     let project = &without_via_ir(&compiled.project);
     let request = Mutation {
         project,
@@ -111,7 +115,6 @@ pub(super) fn write_test(view: &View, arguments: &[Value]) -> Result<Outgoing, S
     let test = written.tests.remove(id).unwrap_or_else(|| Err("no calls tell it from the original".to_owned()));
     let name = test.map_err(|why| format!("no test was written: {why}"))?;
     written.changes.sort_by_key(|change| !change.after.contains(&name));
-    let WrittenTest { edit, uri, function } =
-        regression_test::written(view, &GeneratedTest { name, changes: written.changes, ..GeneratedTest::default() })?;
-    Ok(Outgoing::ApplyEdit(Box::new(edit), view.capabilities.show_document.then(|| shown(uri, function))))
+    let test = GeneratedTest { name, changes: written.changes, ..GeneratedTest::default() };
+    Ok(regression_test::written(view, &test)?.apply(view))
 }

@@ -1,7 +1,7 @@
 //! `textDocument/diagnostic`, for clients that ask instead of waiting for what is published, as coding agents do.
 
 use crate::lsp::{
-    diagnostics::{ByFile, DiagnosticsContext},
+    problems::{self, ByFile},
     view::View,
 };
 use std::{path::Path, time::Duration};
@@ -19,19 +19,9 @@ pub(crate) fn is_current(view: &View) -> bool {
 }
 
 pub(crate) fn report(view: &View, path: Option<&Path>) -> DocumentDiagnosticReportResult {
-    let context = DiagnosticsContext {
-        facts: &view.facts,
-        documents: &view.documents,
-        capabilities: &view.capabilities,
-        is_beside_hover: view.diagnostics_in_hover,
-    };
-    let mut items = Vec::new();
-    for results in &view.projects {
-        let of_project = path.map(|path| context.of_file(&ByFile::of_results(results), path)).unwrap_or_default();
-        // Two projects may report the same diagnostic for a shared file.
-        let new = Vec::from_iter(of_project.into_iter().filter(|diagnostic| !items.contains(diagnostic)));
-        items.extend(new);
-    }
+    let projects = Vec::from_iter(view.projects.iter().map(|results| ByFile::of_results(results)));
+    let problems = path.into_iter().flat_map(|path| problems::of_file(&projects, view.diagnostics_context(), path));
+    let items = problems.map(|(_, problem)| problem.diagnostic).collect();
     let full_document_diagnostic_report = FullDocumentDiagnosticReport { result_id: None, items };
     DocumentDiagnosticReport::Full(RelatedFullDocumentDiagnosticReport {
         related_documents: None,

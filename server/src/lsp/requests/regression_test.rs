@@ -4,7 +4,11 @@
 use super::test_check::TestCheck;
 use crate::lsp::client::edit::{self, CheckedEdit};
 use crate::{
-    lsp::{client::command::SHOW_TEST, project::build::Compiled, view::View},
+    lsp::{
+        client::{command::SHOW_TEST, outbox::Outgoing},
+        project::build::Compiled,
+        view::View,
+    },
     written_tests,
 };
 use bellwether_finding::Finding;
@@ -37,7 +41,7 @@ pub(crate) struct WrittenTest {
     pub(crate) edit: CheckedEdit,
     /// The file.
     pub(crate) uri: Uri,
-    /// The range of the test function's name after the edit.
+    /// An empty range at the test function's name after the edit.
     pub(crate) function: Range,
 }
 
@@ -47,11 +51,22 @@ impl WrittenTest {
         let arguments = Some(vec![json!(self.uri), json!(self.function)]);
         Command { title: "Open regression test".to_owned(), command: SHOW_TEST.to_owned(), arguments }
     }
+
+    /// The request that writes the test and opens it.
+    pub(super) fn apply(self, view: &View) -> Outgoing {
+        let document = view.capabilities.show_document.then(|| shown(self.uri, self.function));
+        Outgoing::ApplyEdit(Box::new(self.edit), document)
+    }
 }
 
-/// The request to open a file at a range.
+/// The request to open a file at a range. An empty range marks a test, which takes a while to write and so must not take the focus.
 pub(crate) fn shown(uri: Uri, selection: Range) -> ShowDocumentParams {
-    ShowDocumentParams { uri, external: None, take_focus: Some(true), selection: Some(selection) }
+    ShowDocumentParams {
+        uri,
+        external: None,
+        take_focus: Some(selection.start != selection.end),
+        selection: Some(selection),
+    }
 }
 
 /// The text of a test file, if the file exists.
@@ -95,7 +110,7 @@ pub(super) fn verified(
     if test.change == TestChange::Present {
         return Err(exists_already(&test.name, path, project));
     }
-    log_not_run(&test.name, &verify(&test, before.as_deref()).map_err(|error| error.to_string())?);
+    log_not_run(project, &test.name, &verify(&test, before.as_deref()).map_err(|error| error.to_string())?);
     let after = test.change.apply(before.as_deref().unwrap_or_default());
     written(
         view,
@@ -149,19 +164,21 @@ fn draft(
 
 /// The edit for a test that was compiled and run, for a client that does not say when it applies an edit.
 pub(super) fn checked_test(view: &View, id: &str, kind: TestKind) -> Result<WrittenTest, String> {
-    let (test, verified) = draft_test(view, id, kind)?.1.run().working().map_err(|error| error.to_string())?;
-    log_not_run(&test.name, &verified);
+    let (_, check) = draft_test(view, id, kind)?;
+    let project = check.compiled.project.clone();
+    let (test, verified) = check.run().working().map_err(|error| error.to_string())?;
+    log_not_run(&project, &test.name, &verified);
     written(view, &test)
 }
 
-fn log_not_run(name: &str, verified: &Verified) {
+fn log_not_run(project: &Project, name: &str, verified: &Verified) {
     if let Verified::NotRun(why) = verified {
-        tracing::warn!("{name} was not run: {why}; check it with `forge test`");
+        tracing::warn!("{name} was not run: {why}; check it with `{}`", project.test_command(name));
     }
 }
 
-/// `codeAction/resolve`: adds the edit to *Generate regression test*, whose data is the id of the finding.
-pub(crate) fn resolve(view: &View, action: CodeAction) -> Result<(CodeAction, Option<TestCheck>), String> {
+/// Adds the edit to *Generate regression test*, whose data is the id of the finding.
+pub(super) fn resolve(view: &View, action: CodeAction) -> Result<(CodeAction, Option<TestCheck>), String> {
     let Some(id) = action.data.as_ref().and_then(|data| data["regressionTest"].as_str()) else {
         return Ok((action, None));
     };
@@ -174,7 +191,7 @@ pub(crate) fn resolve(view: &View, action: CodeAction) -> Result<(CodeAction, Op
 pub(super) fn written(view: &View, GeneratedTest { name, changes, .. }: &GeneratedTest) -> Result<WrittenTest, String> {
     let FileChange { path, after, .. } = &changes[0];
     let at = after.find(&format!(" {name}(")).map_or(0, |at| at + 1);
-    let function = view.documents.encoding.range(&Rope::from_str(after), at..at + name.len());
+    let function = view.documents.encoding.range(&Rope::from_str(after), at..at);
     let edit = CheckedEdit::of_changes(&view.documents, view.capabilities, changes)?;
     Ok(WrittenTest { edit, uri: view.documents.uri(path).ok_or(NO_URI)?, function })
 }

@@ -6,6 +6,7 @@ use crate::lsp::{
     view::View,
 };
 use bellwether_finding::Finding;
+use bellwether_fuzzer::verdict::Test;
 use serde::{Deserialize, Serialize};
 
 pub(crate) const METHOD: &str = "bellwether/runTest";
@@ -33,13 +34,14 @@ struct Sides {
 }
 
 pub(crate) fn run_test(view: &View, RunTestParams { id }: &RunTestParams) -> Result<TestOutput, String> {
-    let found = view.projects.iter().find_map(|results| {
-        let test = results.measured().0.tests.list.iter().find(|test| test_items::id(test) == *id)?;
-        Some((results, test, test_items::of_project(results, &view.documents).into_iter().find(|it| it.id == *id)?))
-    });
-    let (results, test, item) = found.ok_or_else(|| format!("there is no test {id} any more"))?;
-    let output = (item.state != TestState::Pending).then(|| test.output()).flatten().unwrap_or_default();
-    let finding = results.findings().find(|finding| item.finding.as_ref() == Some(&finding.id));
+    let items = test_items::of_projects(&view.projects, &view.documents).tests;
+    let item =
+        items.into_iter().find(|item| item.id == *id).ok_or_else(|| format!("there is no test {id} any more"))?;
+    let has_run = item.state != TestState::Pending && item.obstacle.is_none();
+    let mut tests = view.projects.iter().flat_map(|results| results.measured_tests()).filter(|_| has_run);
+    let output = tests.find(|test| test_items::id(test) == *id).and_then(Test::output).unwrap_or_default();
+    let mut findings = view.projects.iter().flat_map(|results| results.findings());
+    let finding = findings.find(|finding| item.finding.as_ref() == Some(&finding.id));
     Ok(TestOutput { test: item, output, sides: finding.and_then(|finding| sides(finding)) })
 }
 

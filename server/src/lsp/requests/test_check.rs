@@ -27,6 +27,10 @@ pub(crate) struct CheckedTest {
     pub(crate) record: Option<WrittenTest>,
     /// Why it is no edit of another test.
     note: Option<String>,
+    /// The command that runs it with the project's own tool.
+    command: String,
+    /// Set if that tool cannot.
+    pub(crate) runner_note: Option<&'static str>,
 }
 
 impl TestCheck {
@@ -39,7 +43,8 @@ impl TestCheck {
         });
         record.iter().for_each(|record| record.store(project));
         let note = verdict.as_ref().ok().and_then(|(test, _)| self.subject.note(test.is_edit));
-        CheckedTest { written, verdict, record, note }
+        let (command, runner_note) = (project.test_command(&written.name), project.test_runner_note());
+        CheckedTest { written, verdict, record, note, command, runner_note }
     }
 }
 
@@ -62,7 +67,7 @@ impl CheckedTest {
             Ok((test, Verified::NotRun(why))) if *test == self.written => {
                 return vec![Outgoing::Log(
                     MessageType::WARNING,
-                    format!("{name} was not run: {why}; check it with `forge test`"),
+                    format!("{name} was not run: {why}; check it with `{}`", self.command),
                 )];
             }
             Ok((test, _)) if *test == self.written => {

@@ -45,12 +45,12 @@ pub(crate) fn run(view: &View, test: &WrittenTest) -> Outgoing {
     let name = &test.name;
     let result = locate(view, test).ok_or_else(|| "its project is being compiled".to_owned()).and_then(|it| {
         let Compiled { project, verifier, .. } = it.compiled;
-        run_test(it.world, (&test.path, &it.text), name, project, &mut verifier.compiler(project))
+        let ending = run_test(it.world, (&test.path, &it.text), name, project, &mut verifier.compiler(project))?;
+        let outcome = ending.map_or_else(|| "passes".to_owned(), |ending| format!("fails: {ending}"));
+        Ok(format!("{name} {outcome}. `{}` runs it too.", project.test_command(name)))
     });
-    let forge = format!("`forge test --match-test {name}` runs it too");
     match result {
-        Ok(Some(ending)) => Outgoing::Show(MessageType::INFO, format!("{name} fails: {ending}. {forge}.")),
-        Ok(None) => Outgoing::Show(MessageType::INFO, format!("{name} passes. {forge}.")),
+        Ok(words) => Outgoing::Show(MessageType::INFO, words),
         Err(why) => Outgoing::Show(MessageType::WARNING, format!("{name} was not run: {why}.")),
     }
 }
@@ -86,6 +86,13 @@ const TITLE: &str = "Finish this test with what the fixed code does";
 
 fn records(view: &View) -> impl Iterator<Item = WrittenTest> {
     view.projects.iter().filter_map(|results| results.compiled.as_ref()).flat_map(|it| WrittenTest::all(&it.project))
+}
+
+/// The name of the test that was written for a finding, if its file still has it.
+pub(super) fn name_for(view: &View, finding: &str) -> Option<String> {
+    let is_there =
+        |test: &WrittenTest| edit::text(&view.documents, &test.path).ok().flatten().is_some_and(|it| test.is_in(&it));
+    records(view).find(|test| test.finding == finding && is_there(test)).map(|test| test.name)
 }
 
 /// The action on the first line of a test that can be finished.

@@ -1,4 +1,4 @@
-//! The rows of a fuzzed contract, apart from its findings.
+//! The rows of a fuzzed contract, apart from its problems.
 
 use super::row::{Kind, Row};
 use crate::lsp::{
@@ -95,6 +95,9 @@ impl Contract<'_> {
         let own = self.tests.list.iter().filter(|test| test.build.qualified_name(test.contract) == name);
         let rows = own.filter(|test| test.finding().is_none()).map(|test| {
             let (kind, detail) = match test.verdict.status.skip() {
+                _ if let (_, Some(obstacle)) = self.results.test_state(test) => {
+                    (Kind::Open, format!("{}: {}", Skip::NOT_RUN, obstacle.label()))
+                }
                 _ if test.is_pending() => (Kind::Pending, Skip::PENDING.to_owned()),
                 Some(skip) => (Kind::Open, format!("{}: {skip}", skip.label)),
                 None => (Kind::Held, bellwether_report::held_times(test.verdict.runs)),

@@ -4,13 +4,17 @@ use crate::lsp::{lenses::head, view::View};
 use bellwether_source::compile::{Source, Span};
 use serde::Serialize;
 use serde_json::Value;
+use std::collections::BTreeMap;
 use tower_lsp_server::ls_types::{Command, Location};
+
+/// The row of each contract, by whether it is in a test file, its file and its name.
+pub(super) type Contracts = BTreeMap<(bool, String, String), Row>;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Kind {
     Failed,
-    /// A finding below the level of a warning.
+    /// A problem below the level of a warning.
     Note,
     /// A check that held.
     Held,
@@ -64,6 +68,14 @@ impl Row {
         let tracked = view.documents.locate(&source.path, &source.text, span, None).map(|place| place.range);
         let range = tracked.unwrap_or_else(|| view.documents.range(&source.text, span));
         Self { location: view.documents.uri(&source.path).map(|uri| Location::new(uri, range)), ..self }
+    }
+
+    /// Adds the name of its project, if several are open.
+    pub(super) fn in_project(self, project: Option<&str>) -> Self {
+        let Some(project) = project else { return self };
+        let id = if self.id.is_empty() { self.id } else { format!("{project}/{}", self.id) };
+        let detail = if self.detail.is_empty() { project.to_owned() } else { format!("{project} · {}", self.detail) };
+        Self { id, detail, ..self }
     }
 
     pub(super) fn running(self, command: &str, arguments: Vec<Value>) -> Self {
