@@ -202,8 +202,11 @@ end
 apply('Generate regression test')
 await('the test', function()
   local buffer = vim.fn.bufnr(test)
-  return buffer > 0 and vim.api.nvim_buf_is_loaded(buffer) and vim.bo[buffer].modified and vim.api.nvim_get_current_buf() == buffer
+  return buffer > 0 and vim.api.nvim_buf_is_loaded(buffer) and vim.bo[buffer].modified and vim.fn.bufwinid(buffer) ~= -1
 end)
+equal('the focus', vault, vim.api.nvim_get_current_buf())
+vim.api.nvim_set_current_win(vim.fn.bufwinid(vim.fn.bufnr(test)))
+vim.cmd.only()
 assert(vim.api.nvim_get_current_line():find('function test_skim_doesNotPanic', 1, true), 'opened elsewhere')
 vim.cmd.wall()
 local written = table.concat(vim.fn.readfile(test), '\n')

@@ -100,7 +100,7 @@ fn a_bad_constructor_argument_is_information() {
         "contract A { uint256 public rate; constructor(uint256 by) { rate = 1000 / by; } }",
         expect![[r#"
             information[compiler-check] 3: division by zero: new A(0)
-              It fails during setup, so the contract cannot be deployed this way. Reported as information: it needs another setup than the planned one.
+              It fails during setup, so the contract cannot be deployed this way.
         "#]],
     );
 }
@@ -366,7 +366,7 @@ fn a_check_that_needs_an_extreme_constructor_argument_is_information() {
             function share() external view returns (uint256) { return 1 / (total == 0 || weight >> 200 == 0 ? 1 : 0 * total); } }",
         expect![[r#"
             information[compiler-check] 5: division by zero: add(), share()
-              Earlier calls caused the failure: the same call does not fail here right after setup, and no other arguments avoid it. Reported as information: it needs another setup than the planned one.
+              Earlier calls caused the failure: the same call does not fail here right after setup, and no other arguments avoid it. Reported as information: it needs a deployment with extreme numbers.
         "#]],
     );
 }

@@ -62,13 +62,19 @@ function projectSteps(step, around, watch) {
 
   step("each of two folders has its own settings and its name, and tests say why they do not run", async () => {
     const root = write(path.join(around().folder, "two"), {
-      "both.code-workspace": JSON.stringify({ folders: [{ path: "east" }, { path: "west" }] }),
       "east/.vscode/settings.json": JSON.stringify({ "bellwether.oracles.assertion": "off" }),
     });
+    const configure = (settings) => write(root, { "both.code-workspace": JSON.stringify({ folders: [{ path: "east" }, { path: "west" }], settings }) });
+    configure({});
     for (const name of ["east", "west"]) {
       write(path.join(root, name), { "foundry.toml": "", "src/Dial.sol": DIAL, "test/Dial.t.sol": dialTest() });
     }
     const editor = await open(root, "west/src/Dial.sol", "both.code-workspace");
+    // In a browser, VS Code sometimes starts without the folders of a workspace file, and reads it again when it changes.
+    await editor.insist(async (limit) => {
+      configure({});
+      await editor.page.locator(".explorer-folders-view .monaco-list-row", { hasText: "east" }).waitFor(limit);
+    });
     await editor.statusSays("bellwether: quiet · 1 problem · tests: 2 passed");
     await editor.squiggle.first().waitFor();
     await editor.command("View: Show Testing");
@@ -79,12 +85,12 @@ function projectSteps(step, around, watch) {
     await overviewRow(editor, "west · 1 problem").waitFor();
     await editor.picture("16-two-folders");
 
-    await editor.replaceEnd(path.join(root, "west/src/Dial.sol"), "turn(uint8 to) external {", "spin(uint8 to) external {");
+    write(root, { "west/src/Dial.sol": DIAL.replace("turn", "spin") });
     await editor.statusSays("tests: 1 passed, 1 not run (does not compile)");
     await overviewRow(editor, "test/Dial.t.sol does not compile").waitFor();
     await editor.picture("16-does-not-compile");
 
-    write(root, { "both.code-workspace": JSON.stringify({ folders: [{ path: "east" }, { path: "west" }], settings: { "bellwether.run": "off" } }) });
+    configure({ "bellwether.run": "off" });
     await editor.statusSays("bellwether: off · tests: 2 not run (does not compile, off)");
     await editor.picture("16-off");
     await editor.close();

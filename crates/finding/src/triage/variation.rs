@@ -34,8 +34,11 @@ pub(super) fn missing_token(case: &Case, _: &mut OracleSet) -> Option<Suspicion>
 }
 
 fn has_huge_argument(sequence: &Sequence) -> bool {
-    let arguments = sequence.transactions.iter().flat_map(|call| &call.arguments);
-    arguments.filter_map(Value::as_uint).any(|(number, _)| number.bit_len() > MAX_AMOUNT_BITS)
+    sequence.transactions.iter().any(|call| has_huge_number(&call.arguments))
+}
+
+fn has_huge_number(arguments: &[Value]) -> bool {
+    arguments.iter().filter_map(Value::as_uint).any(|(number, _)| number.bit_len() > MAX_AMOUNT_BITS)
 }
 
 fn pulls_huge_amount(node: &CallNode) -> bool {
@@ -94,7 +97,7 @@ pub(super) fn guessed_deployment(case: &Case, _: &mut OracleSet) -> Option<Suspi
 }
 
 /// The variations that a finding needs and that a real deployment may have too. Arithmetic fails for some numbers in any
-/// contract, so these lower its findings.
+/// contract, so extreme or made-up numbers lower its findings.
 pub(super) fn plausible(confirmed: &Confirmed, mut shows: impl FnMut(&Sequence) -> bool) -> Vec<Assumption> {
     let Confirmed { harness, sequence, violation, .. } = confirmed;
     let (planned, mut needed) = (harness.planned_setup(&sequence.setup), Vec::new());
@@ -106,8 +109,9 @@ pub(super) fn plausible(confirmed: &Confirmed, mut shows: impl FnMut(&Sequence) 
         let fails_at_once = sequence.transactions.is_empty()
             || traits(violation.oracle).user_check == Some(UserCheck::Annotation)
                 && shows(&Sequence { setup: sequence.setup.clone(), transactions: Vec::new() });
-        needed.push(if is_arithmetic {
-            Reason::OtherDeployment.as_in("it needs another setup than the planned one")
+        let mut varied = sequence.setup.steps().iter().filter(|step| !planned.steps().contains(step));
+        needed.push(if is_arithmetic && varied.any(|step| has_huge_number(step.arguments())) {
+            Reason::OtherDeployment.as_in("it needs a deployment with extreme numbers")
         } else if fails_at_once {
             Reason::FailingSetup.implied()
         } else {

@@ -68,6 +68,14 @@ pub enum SetupStep {
 }
 
 impl SetupStep {
+    /// The arguments of the constructor or the call.
+    pub fn arguments(&self) -> &[Value] {
+        match self {
+            Self::Deploy(deployment) => &deployment.arguments,
+            Self::Call(call) => &call.arguments,
+        }
+    }
+
     /// `None` for a deployment.
     pub fn transaction(&self) -> Option<&Transaction> {
         match self {

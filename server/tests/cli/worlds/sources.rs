@@ -249,7 +249,7 @@ fn a_judge_accepts_the_state_of_a_test_unless_no_transaction_can_make_it() {
     let source = "contract C { bool open; address public owner = msg.sender;
         function unlock() external { require(msg.sender == address(this) || address(0xd00d).balance > 1e40); open = true; }
         function take() external { require(open); owner = msg.sender; }
-        function close() external { require(msg.sender == owner); open = false; } }";
+        function close() external { require(msg.sender == owner); isClosed = true; } bool isClosed; }";
     let after = |step: &str| tested(source, "c = new C();", &format!("{step}; vm.deal(address(7), 1); c.take();"));
     let reachable = after("vm.deal(address(0xd00d), 1e41); c.unlock()");
     let found = search_until(|count| findings_within(count, &reachable), |found| !found.is_empty());
