@@ -86,7 +86,8 @@ function projectSteps(step, around, watch) {
     await editor.picture("16-two-folders");
 
     write(root, { "west/src/Dial.sol": DIAL.replace("turn", "spin") });
-    await editor.statusSays("tests: 1 passed, 1 not run (does not compile)");
+    await editor.statusSays("bellwether: quiet · 1 problem · tests: 1 passed, 1 not run (does not compile)");
+    await testRow(editor, "west · test/Dial.t.sol").locator(".codicon-testing-error-icon").waitFor();
     await overviewRow(editor, "test/Dial.t.sol does not compile").waitFor();
     await editor.picture("16-does-not-compile");
 
