@@ -95,6 +95,23 @@ fn a_failure_for_one_emptied_entry_is_a_warning() {
 }
 
 #[test]
+fn a_panic_that_locks_another_user_out_is_a_warning() {
+    let levels = |reader: &str| {
+        let source = format!(
+            "contract A {{ address[] queue; mapping(address => uint256) place; mapping(address => address) seen;
+                function join() external {{ require(place[msg.sender] == 0); queue.push(msg.sender); place[msg.sender] = queue.length; }}
+                function leave() external {{ require(place[msg.sender] != 0); place[msg.sender] = 0; queue.pop(); }}
+                function look() external {reader} }}"
+        );
+        let told = told::findings_under(&mut Sandbox::single(&source), &Config::default());
+        Vec::from_iter(told.lines().filter_map(|line| Some(line.split_once("[compiler-check]")?.0.to_owned())))
+    };
+    let entry = "require(place[msg.sender] != 0); address entry = queue[place[msg.sender] - 1];";
+    assert_eq!(levels(&format!("{{ {entry} seen[msg.sender] = entry; }}")), ["warning"]);
+    assert_eq!(levels(&format!("view returns (address) {{ {entry} return entry; }}")), ["information"]);
+}
+
+#[test]
 fn a_bad_constructor_argument_is_information() {
     check_contract(
         "contract A { uint256 public rate; constructor(uint256 by) { rate = 1000 / by; } }",
@@ -305,7 +322,7 @@ fn a_library_failure_through_production_code_keeps_its_level() {
             function forget() external { require(data.count > 1); delete data; }
             function average() external { last = Average.mean(data); } }",
         expect![[r#"
-            warning[compiler-check] 4: division by zero: grade(0), forget(), average()
+            warning[compiler-check] 4: division by zero: grade(2), forget(), average()
               Earlier calls caused the failure: the same call does not fail here right after setup, and no other arguments avoid it.
         "#]],
     );

@@ -65,6 +65,13 @@ pub(crate) fn judge(lab: &mut Lab<'_>, scenario: &Scenario) -> Judgement {
     })
 }
 
+/// Whether the last call fails only because of another user's calls, and changes state without them.
+pub(crate) fn is_locked_out(lab: &mut Lab<'_>) -> bool {
+    let Some(scenario) = lab.scenario() else { return false };
+    Interference::of(lab, &scenario)
+        .is_some_and(|found| is_user(found.attacker) && !found.run.succeeded() && has_effect(found.honest.last()))
+}
+
 /// A function that moves assets reverts for every user, and none of them can undo that. The attack needs no earlier call, so it is not
 /// the end of a sale or a round.
 fn shutdown(lab: &mut Lab<'_>, scenario: &Scenario, found: &Interference) -> Option<(Law, &'static str, String)> {

@@ -14,8 +14,8 @@ use super::{
 };
 use crate::{
     attack::Lab,
-    judge::Judgement,
-    proof::{Cause, Checked::Violated, Violation},
+    judge::{Judgement, liveness},
+    proof::{Cause, Checked::Violated, Grounds, Violation},
 };
 use bellwether_evm::evm::FailureKind;
 use bellwether_source::compile::NodeKind;
@@ -69,6 +69,10 @@ impl Oracle for CompilerCheck {
 
     fn prove(&self, violation: &Violation, lab: &mut Lab<'_>) -> Option<Judgement> {
         let proof = check::prove(violation, lab);
-        (inherited::rejects_input(lab, violation, &proof.grounds) != Some(true)).then_some(Violated(proof))
+        if inherited::rejects_input(lab, violation, &proof.grounds) == Some(true) {
+            return None;
+        }
+        let shows_harm = matches!(proof.grounds, Grounds::LedThere { .. }) && liveness::is_locked_out(lab);
+        Some(Violated(proof.with_harm(shows_harm)))
     }
 }

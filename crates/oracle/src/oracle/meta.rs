@@ -48,7 +48,7 @@ mod tests {
     fn default_levels() {
         for (oracle, level) in [
             ("assertion", Some(Level::Error)),
-            ("compiler-check", Some(Level::Information)),
+            ("compiler-check", Some(Level::Warning)),
             ("checked-arithmetic", Some(Level::Off)),
             ("arbitrary-write", Some(Level::Error)),
             ("assertions", None),

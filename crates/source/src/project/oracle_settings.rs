@@ -63,7 +63,7 @@ macro_rules! oracles {
 const ORACLES: &[OracleSetting] = oracles! {
     "assertion", "110", Error,
         "An `assert` fails, or a test library signals a failure";
-    "compiler-check", "110", Information,
+    "compiler-check", "110", Warning,
         "Division by zero, an index out of bounds, a bad enum value, `pop` on an empty array, a call of a null function";
     "checked-arithmetic", "101", Off,
         "Checked arithmetic overflows and reverts (Panic 0x11); off by default, since many contracts rely on it as a guard";
