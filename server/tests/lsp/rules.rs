@@ -59,7 +59,8 @@ fn a_broken_rule_is_a_warning_at_the_edit_and_can_be_kept_as_an_annotation() {
     assert!(client.edit().to_string().contains("test_take_keepsRule"));
     client.document();
     let change = action("Write a test for the rule")["command"]["arguments"][0].clone();
-    let resolved = client.request("codeAction/resolve", json!({ "title": "", "kind": "quickfix", "data": { "change": change } }));
+    let resolved =
+        client.request("codeAction/resolve", json!({ "title": "", "kind": "quickfix", "data": { "change": change } }));
     assert!(resolved["edit"].to_string().contains("test_take_keepsRule"), "{resolved}");
     project.apply(&action("Keep the rule as an annotation")["edit"]);
     assert!(fs::read_to_string(&file).unwrap().contains("#invariant sum(held) == total;\ncontract Bank"));
