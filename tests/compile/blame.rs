@@ -48,6 +48,15 @@ fn a_bad_override_leaves_out_only_the_importer() {
 }
 
 #[test]
+fn an_import_that_climbs_above_the_root_stays_in_it() {
+    let mut sandbox = Sandbox::new(
+        "//- parts/Base.sol\npragma solidity 0.8.37;\ncontract Base {}\n\
+         //- spec/Deep.sol\npragma solidity 0.8.37;\nimport \"../../../parts/Base.sol\";\ncontract Deep is Base {}\n",
+    );
+    assert_eq!(names(&sandbox.build()), ["Base", "Deep"]);
+}
+
+#[test]
 fn a_broken_base_is_reported_once_for_all_importers() {
     let mut sandbox = Sandbox::new(
         "//- Base.sol\npragma solidity 0.8.37;\ncontract Base { uint x = \"text\"; }\n\

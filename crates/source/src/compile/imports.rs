@@ -73,7 +73,12 @@ pub(super) fn resolve(
         |path: &PathBuf| path.metadata().is_ok_and(|metadata| !metadata.is_dir()) || is_overlaid(&clean(path));
     let in_library = || project.libraries.iter().map(|library| library.join(import)).find(is_there);
     let found = if relative {
-        Some(beside()).filter(is_there).or_else(by_rules)
+        // solc drops each `..` that would lead out of the root.
+        let below_root = || {
+            let name = clean(Path::new("/").join(folder.strip_prefix(&project.root).ok()?).join(import));
+            Some(project.root.join(name.strip_prefix("/").ok()?))
+        };
+        Some(beside()).filter(is_there).or_else(|| by_rules().filter(is_there)).or_else(below_root)
     } else {
         let written = import.to_string_lossy();
         let remapped = apply_remappings(remappings, &source_name(&project.root, importer), &written);
