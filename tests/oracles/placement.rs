@@ -415,6 +415,7 @@ fn moved_in_fixtures(optimizer: bool, via_ir: bool) -> String {
     let (mut moved, mut replayed) = (BTreeSet::new(), 0);
     for root in support::projects() {
         let (name, mut project) = (root.file_name().unwrap().to_str().unwrap(), Project::load(&root).unwrap());
+        project.config.fails_on_patterns = true;
         (project.compiler.optimizer, project.compiler.via_ir) = (Some(false), false);
         let findings = counterexamples::replay(name, &campaign::build(&project), &project.config, 150).findings;
         (project.compiler.optimizer, project.compiler.via_ir) = (Some(optimizer), via_ir);

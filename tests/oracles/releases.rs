@@ -364,12 +364,14 @@ fn column(release: &str, settings: &str) -> Vec<Result<(), String>> {
     assert!(errors.is_empty(), "{release}: {errors:#?}");
     // Several bugs also lack access control, which has no row of its own.
     let (config, _) = Config::from_json(&serde_json::json!({ "oracles": { "access-control": "off" } }));
-    let findings = recordings::findings(&build, &config, &[]);
+    let findings = recordings::findings(&build, &Config { fails_on_patterns: true, ..config }, &[]);
     let told = |pair: &Pair, is_defect: bool| -> BTreeSet<(&'static str, u32)> {
         let file = path(pair, is_defect);
         let of_file = findings.iter().filter(|finding| finding.file == file);
+        // Many of the contracts accept ether that they never send.
         let counts = of_file.filter(|finding| {
-            finding.level <= Level::Warning || finding.violation.oracle == pair.oracle && pair.oracle == "frozen-ether"
+            finding.level <= Level::Warning
+                && (finding.violation.oracle != "frozen-ether" || pair.oracle == "frozen-ether")
         });
         counts.map(|finding| (finding.violation.oracle, finding.lines.line)).collect()
     };

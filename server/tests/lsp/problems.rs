@@ -200,3 +200,23 @@ fn the_test_of_a_lone_untrusted_file_compiles_and_the_next_step_moves_on() {
     });
     client.shut_down_while_fuzzing();
 }
+
+#[test]
+fn a_contract_does_not_wait_for_tests_that_no_longer_compile() {
+    let file = test_file("function test_turn() public { dial.turn(1); }");
+    let project = Project::files(&[("foundry.toml", ""), ("src/Dial.sol", DIAL), ("test/Dial.t.sol", &file)]);
+    let mut options = project.options();
+    options["calm"] = json!(true);
+    let (mut client, dial) = (Client::open_folder(&project.root(), options), project.path("src/Dial.sol"));
+    client.open(&dial);
+    client.status_with(|status| status["state"] == "quiet" && status["tests"]["passed"] == 1, "the test");
+
+    client.save(&dial, &DIAL.replace("turn", "spin"));
+    client.status_with(|status| status["state"] == "quiet" && status["tests"]["notRun"] == 1, "the compile error");
+    poll_until("the contract's result", || {
+        let overview = client.request("bellwether/overview", json!({}));
+        let row = overview["rows"].as_array().unwrap().iter().find(|row| row["text"] == "Dial");
+        row.is_some_and(|row| row.to_string().contains("spin(7)") && !row["detail"].to_string().contains("pending"))
+    });
+    client.shut_down_while_fuzzing();
+}

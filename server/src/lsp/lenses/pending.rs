@@ -1,10 +1,10 @@
 //! Decides whether a verdict is shown yet. It is `pending` until it is likely to last, so that a save changes a lens twice,
 //! unless a bug is found late.
 
-use crate::lsp::project::{measured::Measured, results::Results};
+use crate::lsp::project::{measured::Measured, results::Results, test_states::contract_file};
 use bellwether_fuzzer::{
     ContractSurvey,
-    verdict::{CheckVerdict, Skip, SkipKind, Verdict},
+    verdict::{CheckVerdict, Skip, SkipKind, Test, Verdict},
 };
 use bellwether_world::harness::HarnessKind;
 use std::sync::Arc;
@@ -19,14 +19,15 @@ pub(in crate::lsp) fn of_check(results: &Results, contract: &ContractSurvey, che
     }
 }
 
-/// Whether a contract waits for its search, or for a test.
+/// Whether a contract waits for its search, or for a test that can run.
 pub(in crate::lsp) fn is_pending(results: &Results, measured: &Measured, contract: &ContractSurvey) -> bool {
     let (build, tests) = (&contract.harness.build, &measured.tests);
     let name = build.qualified_name(contract.harness.contract);
+    let is_awaited = |test: &Test| test.is_pending() && !results.does_not_compile(contract_file(test));
     let has_pending_test =
-        tests.list.iter().any(|test| test.is_pending() && test.build.qualified_name(test.contract) == name);
+        tests.list.iter().any(|test| is_awaited(test) && test.build.qualified_name(test.contract) == name);
     let mut pointing = contract.functions.iter().flat_map(|function| tests.pointing_to(build, function.definition));
-    !is_searched(results, contract) || has_pending_test || pointing.any(|test| test.is_pending())
+    !is_searched(results, contract) || has_pending_test || pointing.any(is_awaited)
 }
 
 fn is_searched(results: &Results, contract: &ContractSurvey) -> bool {
