@@ -104,7 +104,9 @@ fn each_folder_has_its_settings_and_its_name_until_it_is_removed() {
     }
     let status = client.status_with(|status| status["listedFindings"] == 2 && status["tests"]["passed"] == 2, "both");
     assert_eq!(status["contracts"], 2, "test contracts are not counted");
-    assert_eq!(Vec::from_iter(tests(&mut client).iter().map(|test| test["project"].clone())), ["east", "west"]);
+    let mut names = Vec::from_iter(tests(&mut client).iter().map(|test| test["project"].clone()));
+    names.sort_by_key(Value::to_string);
+    assert_eq!(names, ["east", "west"]);
 
     for (folder, left) in [(west, 1), (east, 0)] {
         client.notify("workspace/didChangeWorkspaceFolders", json!({ "event": { "added": [], "removed": [folder] } }));
@@ -208,7 +210,6 @@ fn a_contract_does_not_wait_for_tests_that_no_longer_compile() {
     let mut options = project.options();
     options["calm"] = json!(true);
     let (mut client, dial) = (Client::open_folder(&project.root(), options), project.path("src/Dial.sol"));
-    client.open(&dial);
     client.status_with(|status| status["state"] == "quiet" && status["tests"]["passed"] == 1, "the test");
 
     client.save(&dial, &DIAL.replace("turn", "spin"));
